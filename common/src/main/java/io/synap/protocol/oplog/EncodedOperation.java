@@ -65,6 +65,9 @@ public final class EncodedOperation {
         if (type == OperationType.QUEUE_PUBLISH && hasFlag(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
         }
+        if (OperationType.isQueueOperation(type) && QueueOperationCodec.needsLimitsLevel(operation)) {
+            return OperationType.QUEUE_LIMITS_LEVEL;
+        }
         if (type == OperationType.ROOM_SEAL && StreamOperationCodec.sealsLastChunk(operation)) {
             return OperationType.LAST_CHUNK_SEAL_LEVEL;
         }

@@ -71,7 +71,7 @@ public final class OperationType {
     public static final byte QUEUE_REJECT = 23;
     /** Extend leases. */
     public static final byte QUEUE_EXTEND = 24;
-    /** Redrive dead letters by id. */
+    /** Redrive dead letters by id, or promote delayed messages. */
     public static final byte QUEUE_REDRIVE = 25;
     /** Start a rate-limited redrive of the dead letters that match a filter. */
     public static final byte QUEUE_BEGIN_REDRIVE = 26;
@@ -242,6 +242,9 @@ public final class OperationType {
 
     /** The feature level of a QUEUE_PUBLISH with {@link OperationFlags#OVERSHOOTS}. */
     public static final int QUEUE_OVERSHOOT_LEVEL = 8;
+
+    /** The feature level of a queue's delivery limits, and of postponing and promoting its messages. */
+    public static final int QUEUE_LIMITS_LEVEL = 9;
 
     /** The feature level from which a seal can include the last chunk of a room. */
     static final int LAST_CHUNK_SEAL_LEVEL = 8;

@@ -124,6 +124,9 @@ public sealed interface QueueOperation extends Operation {
     /** Sets the end of leases to this long from now. */
     record Extend(Bytes queue, long leaseMillis, List<Receipt> receipts) implements QueueOperation {}
 
+    /** Ends the delays of messages. */
+    record Promote(Bytes queue, List<Long> ids) implements QueueOperation {}
+
     /** Republishes dead letters by id. */
     record Redrive(Bytes queue, List<Long> ids) implements QueueOperation {}
 

@@ -25,7 +25,7 @@ import java.util.Map;
  * QUEUE_NACK           i64 delay, bytes error, receipts
  * QUEUE_REJECT         bytes error, receipts
  * QUEUE_EXTEND         i64 lease, receipts
- * QUEUE_REDRIVE        for each message: i64 id
+ * QUEUE_REDRIVE        for each message: i64 id, and {@link #WITHOUT_TTL} or {@link #PROMOTES}
  * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_CONCURRENTLY}, bytes error, i64 died from, i64 died before,
  *                      i64 maximum number of messages, i32 per second
  * QUEUE_END_REDRIVE    nothing
@@ -87,6 +87,9 @@ public final class QueueOperationCodec {
      */
     public static final long SUBSCRIPTION_LOST = -6;
 
+    /** NACK, a flag in a positive delay: like {@link #RELEASE}, but the message waits for that delay. */
+    public static final long POSTPONES = 1L << 62;
+
     /**
      * CONFIGURE: in its first byte, whether a queue that was removed and is created again continues its message ids.
      */
@@ -103,10 +106,38 @@ public final class QueueOperationCodec {
     /** REDRIVE, a flag in each id with the meaning of {@link #REDRIVES_WITHOUT_TTL}. */
     public static final long WITHOUT_TTL = 1L << 62;
 
+    /** REDRIVE, a flag in all ids or in none: the operation ends the delays of messages, and ignores dead letters. */
+    public static final long PROMOTES = 1L << 61;
+
     /** An upper bound on the fixed-size fields of one body or message. */
     private static final int FIXED_BYTES_MAX = 64;
 
     private QueueOperationCodec() {}
+
+    /** Whether the delay value of a NACK has the flag {@link #POSTPONES}. */
+    public static boolean postpones(long delayOrCode) {
+        return delayOrCode >= POSTPONES;
+    }
+
+    /** Whether the QUEUE_REDRIVE at this native address has the flag {@link #PROMOTES}. */
+    public static boolean promotes(long operation) {
+        return EncodedOperation.valueLength(operation) > 0
+                && (RawMemory.getLong(EncodedOperation.valueAddress(operation)) & PROMOTES) != 0;
+    }
+
+    /** Whether a well-formed operation on a queue needs {@link OperationType#QUEUE_LIMITS_LEVEL}. */
+    static boolean needsLimitsLevel(long operation) {
+        return switch (EncodedOperation.type(operation)) {
+            case OperationType.QUEUE_NACK -> postpones(RawMemory.getLong(EncodedOperation.valueAddress(operation)));
+            case OperationType.QUEUE_REDRIVE -> promotes(operation);
+            case OperationType.QUEUE_CONFIGURE -> {
+                OperationBodyReader body = new OperationBodyReader().wrap(operation);
+                body.skip(1);
+                yield readSettings(body).keySet().stream().anyMatch(QueueSetting::isDeliveryLimit);
+            }
+            default -> false;
+        };
+    }
 
     /** The maximum length of the body and the name. */
     static int encodedLengthMax(QueueOperation operation) {
@@ -130,6 +161,7 @@ public final class QueueOperationCodec {
                     case QueueOperation.Extend extend ->
                         RECEIPT_BYTES * extend.receipts().size();
                     case QueueOperation.Redrive redrive -> 8 * redrive.ids().size();
+                    case QueueOperation.Promote promote -> 8 * promote.ids().size();
                     case QueueOperation.BeginRedrive begin -> begin.error().length();
                     case QueueOperation.Remove remove -> 8 * remove.ids().size();
                     case QueueOperation.Delete ignored -> 0;
@@ -175,6 +207,7 @@ public final class QueueOperationCodec {
             case QueueOperation.Reject reject -> putReceipts(writer.putBytes(reject.error()), reject.receipts());
             case QueueOperation.Extend extend -> putReceipts(writer.putLong(extend.leaseMillis()), extend.receipts());
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> writer.putLong(id | WITHOUT_TTL));
+            case QueueOperation.Promote promote -> promote.ids().forEach(id -> writer.putLong(id | PROMOTES));
             case QueueOperation.BeginRedrive begin ->
                 writer.putByte(begin.reason() | REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL)
                         .putBytes(begin.error())
@@ -205,6 +238,7 @@ public final class QueueOperationCodec {
             case QueueOperation.Reject ignored -> OperationType.QUEUE_REJECT;
             case QueueOperation.Extend ignored -> OperationType.QUEUE_EXTEND;
             case QueueOperation.Redrive ignored -> OperationType.QUEUE_REDRIVE;
+            case QueueOperation.Promote ignored -> OperationType.QUEUE_REDRIVE;
             case QueueOperation.BeginRedrive ignored -> OperationType.QUEUE_BEGIN_REDRIVE;
             case QueueOperation.EndRedrive ignored -> OperationType.QUEUE_END_REDRIVE;
             case QueueOperation.Remove ignored -> OperationType.QUEUE_REMOVE;
@@ -280,7 +314,10 @@ public final class QueueOperationCodec {
                 new QueueOperation.Nack(queue, body.getLong(), readBytes(body), readReceipts(body));
             case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
             case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
-            case OperationType.QUEUE_REDRIVE -> new QueueOperation.Redrive(queue, readIds(body));
+            case OperationType.QUEUE_REDRIVE ->
+                promotes(operation)
+                        ? new QueueOperation.Promote(queue, readIds(body))
+                        : new QueueOperation.Redrive(queue, readIds(body));
             // The fields are the reason, the error substring, the start and end of the dead-lettering time range, the
             // message limit and the rate per second.
             case OperationType.QUEUE_BEGIN_REDRIVE ->
@@ -370,7 +407,7 @@ public final class QueueOperationCodec {
     private static List<Long> readIds(OperationBodyReader body) {
         List<Long> ids = new ArrayList<>();
         while (body.hasMore()) {
-            ids.add(body.getLong() & ~WITHOUT_TTL);
+            ids.add(body.getLong() & ~(WITHOUT_TTL | PROMOTES));
         }
         return ids;
     }

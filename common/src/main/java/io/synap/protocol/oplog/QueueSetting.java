@@ -36,10 +36,18 @@ public enum QueueSetting {
     /** The dead-letter retention; 0 for no limit. */
     DEAD_LETTER_RETENTION_MILLIS(14, 0, 0, QueueSetting.MILLIS_MAX),
     /** 1 while the queue delivers no messages. */
-    PAUSED(15, 0, 0, 1);
+    PAUSED(15, 0, 0, 1),
+    /** The maximum number of messages in flight across all consumers; 0 for no limit. */
+    IN_FLIGHT_MAX(16, 0, 0, Integer.MAX_VALUE),
+    /** The maximum number of deliveries in any window of {@link #RATE_PERIOD_MILLIS}; 0 for no limit. */
+    RATE_MAX(17, 0, 0, Integer.MAX_VALUE),
+    RATE_PERIOD_MILLIS(18, 1_000, 1, QueueSetting.MILLIS_MAX);
 
     /** The number of settings; their indexes are below it. */
-    public static final int COUNT = 15;
+    public static final int COUNT = 18;
+
+    /** The number of settings that every version knows. The {@linkplain #isDeliveryLimit others} follow them. */
+    public static final int BASIC_COUNT = 15;
 
     /** The longest time that can be set: about a hundred years. */
     public static final long MILLIS_MAX = 100L * 366 * 86_400_000;
@@ -66,6 +74,11 @@ public enum QueueSetting {
     /** Its index among all settings, from 0. */
     public int index() {
         return code - 1;
+    }
+
+    /** Whether it limits deliveries across all consumers, which needs {@link OperationType#QUEUE_LIMITS_LEVEL}. */
+    public boolean isDeliveryLimit() {
+        return index() >= BASIC_COUNT;
     }
 
     public long defaultValue() {

@@ -25,7 +25,8 @@ final class DeliveryFailureHandler {
      * @param delayOrCode the redelivery delay in milliseconds, 0 for none, or a negative code of
      *     {@link QueueOperationCodec}: BACKOFF (use the queue's backoff), REQUEUE_AT_TAIL, RELEASE (returned
      *     unprocessed), LOST (the consumer's subscription ended), or LOST_EIGHT_TIMES (like LOST, but at most eight
-     *     losses count for the backoff). Any other code means that the message was returned.
+     *     losses count for the backoff). Any other code means that the message was returned, and so does a delay
+     *     with the flag POSTPONES.
      */
     static void onLeaseEnded(
             Queue queue,
@@ -51,16 +52,21 @@ final class DeliveryFailureHandler {
             return;
         }
         long delayMillis = delayOrCode >= 0
-                ? delayOrCode
+                ? delayOrCode & ~QueueOperationCodec.POSTPONES
                 : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delayOrCode));
-        if (failureKind == DeliveryFailureKind.LOST || delayOrCode == QueueOperationCodec.RELEASE) {
-            // A lost or released delivery does not count towards the delivery limit.
+        if (failureKind == DeliveryFailureKind.LOST
+                || delayOrCode == QueueOperationCodec.RELEASE
+                || QueueOperationCodec.postpones(delayOrCode)) {
+            // A lost, released or postponed delivery does not count towards the delivery limit.
             QueueMessageBlock.decrementDeliveryCount(updated);
         }
         queue.backlog.requeue(updated, delayMillis == 0 ? 0 : now + delayMillis, now);
     }
 
     private static DeliveryFailureKind failureKindOf(long delayOrCode) {
+        if (QueueOperationCodec.postpones(delayOrCode)) {
+            return DeliveryFailureKind.RETURNED;
+        }
         // BACKOFF is the highest negative code, so the comparison also covers every explicit delay.
         if (delayOrCode >= QueueOperationCodec.BACKOFF || delayOrCode == QueueOperationCodec.REQUEUE_AT_TAIL) {
             return DeliveryFailureKind.FAILED;
@@ -71,6 +77,9 @@ final class DeliveryFailureHandler {
     private static DeliveryHistoryEventType eventOf(long delayOrCode, DeliveryHistoryEventType event) {
         if (delayOrCode == QueueOperationCodec.RELEASE) {
             return DeliveryHistoryEventType.RELEASED;
+        }
+        if (QueueOperationCodec.postpones(delayOrCode)) {
+            return DeliveryHistoryEventType.POSTPONED;
         }
         return isLost(delayOrCode) ? DeliveryHistoryEventType.SUBSCRIPTION_ENDED : event;
     }

@@ -63,6 +63,11 @@ final class DeliveryHistory {
         return RawMemory.getUnsignedByte(history + EVENT_COUNT_OFFSET);
     }
 
+    /** The time of the last event; there must be one. */
+    static long lastEventMillis(long history) {
+        return RawMemory.getLong(error(history) - EVENT_BYTES);
+    }
+
     /** Returns the address of the last error text, which follows the events. */
     static long error(long history) {
         return history + HEADER_BYTES + (long) eventCount(history) * EVENT_BYTES;

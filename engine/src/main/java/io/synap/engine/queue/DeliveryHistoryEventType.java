@@ -14,7 +14,9 @@ public enum DeliveryHistoryEventType {
     /** The consumer released the message without starting to process it. */
     RELEASED(7, "released"),
     /** The consumer's subscription or connection ended. */
-    SUBSCRIPTION_ENDED(8, "subscription_ended");
+    SUBSCRIPTION_ENDED(8, "subscription_ended"),
+    /** The consumer released the message with a delay. */
+    POSTPONED(9, "postponed");
 
     private static final DeliveryHistoryEventType[] ALL = values();
 

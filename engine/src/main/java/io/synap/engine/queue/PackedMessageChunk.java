@@ -52,9 +52,10 @@ final class PackedMessageChunk {
 
     private PackedMessageChunk() {}
 
-    /** Whether an entry can represent this message. */
+    /** Whether an entry can represent this message of a shard image. */
     static boolean isPackable(long message) {
         return QueueMessageBlock.state(message) == QueueMessageState.READY
+                && QueueMessageBlock.firstStateWord(message) == 0
                 && QueueMessageBlock.deliveryNumber(message) == 0
                 && QueueMessageBlock.deliveryCount(message) == 0
                 && (QueueMessageBlock.flags(message) & ~PACKABLE_FLAGS) == 0

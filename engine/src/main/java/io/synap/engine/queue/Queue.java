@@ -10,6 +10,8 @@ import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
 import java.util.Arrays;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A work queue with its settings, counters and messages. Confined to its shard's lock.
@@ -89,6 +91,10 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     QueueRedriveRegistry redrives;
 
+    /** Null unless the queue has a rate limit. */
+    @Nullable
+    DeliveryRateWindow rateWindow;
+
     /**
      * Whether the restored snapshot recorded which deduplication ids belong to purged messages. Older snapshot formats
      * do not.
@@ -129,6 +135,23 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** Replaces all settings. The array must not be changed afterwards. */
     void replaceSettings(long[] values) {
         settings = shared.share(values);
+        if (setting(QueueSetting.RATE_MAX) == 0) {
+            rateWindow = null;
+        } else if (rateWindow == null) {
+            rateWindow = new DeliveryRateWindow();
+        }
+    }
+
+    /** The settings of images and digests. They omit unused delivery limits, which earlier versions do not know. */
+    long[] storedSettings() {
+        boolean usesLimits = !Arrays.equals(
+                settings,
+                QueueSetting.BASIC_COUNT,
+                QueueSetting.COUNT,
+                SharedQueueParts.defaultSettings(),
+                QueueSetting.BASIC_COUNT,
+                QueueSetting.COUNT);
+        return Arrays.copyOf(settings, usesLimits ? QueueSetting.COUNT : QueueSetting.BASIC_COUNT);
     }
 
     /** Returns a copy of all counters, by their index. */
@@ -197,7 +220,51 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     boolean hasReady() {
-        return !isPaused() && backlog.ready().size() > 0;
+        return !isPaused() && backlog.ready().size() > 0 && !isAtDeliveryLimit();
+    }
+
+    /** Whether the queue limits its messages in flight or its delivery rate across all consumers. */
+    public boolean hasDeliveryLimit() {
+        return rateWindow != null || setting(QueueSetting.IN_FLIGHT_MAX) != 0;
+    }
+
+    /** Whether a limit is reached. It needs no clock, because a timer reopens a full rate window. */
+    boolean isAtDeliveryLimit() {
+        return freeSlots() <= 0 || (rateWindow != null && rateWindow.total() >= setting(QueueSetting.RATE_MAX));
+    }
+
+    /**
+     * The number of deliveries that the limits allow at this time; Long.MAX_VALUE if they set no bound. Deliveries
+     * without an ack need a free slot, but do not keep it.
+     */
+    public long deliveryAllowance(long now, boolean noAck) {
+        long slots = freeSlots();
+        long allowance = noAck && slots > 0 ? Long.MAX_VALUE : slots;
+        if (rateWindow != null) {
+            long recent = rateWindow.countAt(now, setting(QueueSetting.RATE_PERIOD_MILLIS));
+            allowance = Math.min(allowance, setting(QueueSetting.RATE_MAX) - recent);
+        }
+        return Math.max(0, allowance);
+    }
+
+    /** Negative after the limit was lowered below the number of messages in flight. */
+    private long freeSlots() {
+        long inFlightMax = setting(QueueSetting.IN_FLIGHT_MAX);
+        return inFlightMax == 0 ? Long.MAX_VALUE : inFlightMax - backlog.count(QueueMessageState.LEASED);
+    }
+
+    void countDeliveries(int deliveries, long now) {
+        increment(QueueCounter.DELIVERED, deliveries);
+        if (rateWindow != null && deliveries > 0) {
+            rateWindow.add(deliveries, now, setting(QueueSetting.RATE_PERIOD_MILLIS));
+        }
+    }
+
+    /** When the full rate window allows a delivery again; Long.MAX_VALUE if it is not full. */
+    long rateWindowReopensAt() {
+        return rateWindow == null
+                ? Long.MAX_VALUE
+                : rateWindow.reopensAt(setting(QueueSetting.RATE_MAX), setting(QueueSetting.RATE_PERIOD_MILLIS));
     }
 
     public long counter(QueueCounter counter) {
@@ -234,14 +301,33 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return backlog.usedBytes() + deadLetters.usedBytes() + dedup.usedBytes();
     }
 
-    /** When the oldest message that can be received was published, in milliseconds since 1970; 0 if there is none. */
+    /** The earliest time at which one of the READY messages became ready, in milliseconds since 1970; 0 without one. */
     public long oldestReadyMillis() {
-        return backlog.ready().oldestPublishedMillis();
+        return backlog.ready().oldestReadyMillis();
     }
 
     /** The number of consumers with messages in flight. */
     public int consumersInFlight() {
         return consumers.activeCount();
+    }
+
+    /** The number of a consumer's messages in flight. */
+    public int inFlightOf(byte[] consumer) {
+        return consumers.inFlightOf(consumer);
+    }
+
+    /** Visits up to this many consumers with messages in flight, in the order of their names, with those numbers. */
+    public void visitConsumersInFlight(int countMax, ObjIntConsumer<byte[]> visitor) {
+        int visited = 0;
+        for (QueueConsumerTable.Consumer consumer : consumers.all()) {
+            if (visited == countMax) {
+                return;
+            }
+            if (consumer.inFlight() > 0) {
+                visitor.accept(consumer.name(), consumer.inFlight());
+                visited++;
+            }
+        }
     }
 
     /** Whether a consumer has messages in flight, or had some recently. The result may differ between replicas. */
@@ -288,12 +374,14 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /**
      * Like {@link #scanDeadLetters(long, int, OperationResultSink)}, but reads the messages in all other states, in id
      * order.
+     *
+     * @param wanted the state that the caller looks for, or null for all. Messages in other states may be skipped
      */
-    public long scanMessages(long cursor, int countMax, OperationResultSink sink) {
-        long id = backlog.ceiling(cursor);
+    public long scanMessages(@Nullable QueueMessageState wanted, long cursor, int countMax, OperationResultSink sink) {
+        long id = backlog.ceiling(wanted, cursor);
         for (int i = 0; i < countMax && id >= 0; i++) {
             sink.value(backlog.get(id));
-            id = backlog.ceiling(id + 1);
+            id = backlog.ceiling(wanted, id + 1);
         }
         return Math.max(0, id);
     }
@@ -343,7 +431,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long nextDeadline() {
         long next = Math.min(backlog.nextLeaseEnd(), backlog.nextTimerDeadline());
         next = Math.min(next, Math.min(dedup.nextExpiryMillis(), nextDeadLetterExpiry()));
-        return Math.min(next, redrives.nextMillis());
+        return Math.min(next, Math.min(redrives.nextMillis(), rateWindowReopensAt()));
     }
 
     /**

@@ -8,7 +8,7 @@ import io.synap.protocol.oplog.QueueOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes operations on messages by their ids: ack, nack, reject, extend, redrive, remove. Confined to its shard's
+ * Executes operations on messages by their ids: ack, nack, reject, extend, redrive, promote, remove. Confined to its shard's
  * lock.
  *
  * <p>Operations and messages are off-heap addresses. A receipt is a message id and a delivery number, where 0 matches
@@ -88,6 +88,21 @@ final class QueueAckExecutor {
             long message = readReceipt(queue);
             if (message != 0) {
                 queue.backlog.setLeaseDeadline(message, deadline);
+            }
+            reportItem(outcome);
+        }
+        completeOutcome(outcome);
+    }
+
+    void promote(Queue queue, long operation, long now, OperationOutcome outcome) {
+        begin(operation);
+        while (body.hasMore()) {
+            currentId = body.getLong() & ~QueueOperationCodec.PROMOTES;
+            long message = queue.find(currentId);
+            boolean hasDelay = message != 0 && QueueMessageBlock.dueMillis(message, now) != 0;
+            error = hasDelay ? null : ErrorCode.MESSAGE_NOT_FOUND;
+            if (hasDelay) {
+                queue.backlog.endDelay(message, now);
             }
             reportItem(outcome);
         }

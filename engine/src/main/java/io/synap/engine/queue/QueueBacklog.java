@@ -4,6 +4,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of a queue except dead letters, indexed by id, state, deadline and ordering key. Messages are passed as
@@ -21,6 +22,9 @@ import java.util.function.LongConsumer;
  * it like any other message.
  */
 final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
+    /** Up to this many leases, a search among them is faster than a scan of all messages. */
+    private static final int SEARCHED_LEASES_MAX = 1024;
+
     private final QueueMemory memory;
     private final QueueMessageImageCodec imageCodec;
 
@@ -115,6 +119,26 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     /** Returns the lowest message id that is at least {@code id}, or -1. */
     long ceiling(long id) {
         return messages.ceiling(id);
+    }
+
+    /** Like {@link #ceiling(long)}, but skips messages where an index shows that they do not have the wanted state. */
+    long ceiling(@Nullable QueueMessageState wanted, long id) {
+        if (wanted != null && count(wanted) == 0) {
+            return -1;
+        }
+        if (wanted == QueueMessageState.DELAYED || wanted == QueueMessageState.WAITING) {
+            return heldBack.seek(id, 0, memory.indexItem) ? memory.indexItem.major : -1;
+        }
+        if (wanted == QueueMessageState.LEASED && count(wanted) <= SEARCHED_LEASES_MAX) {
+            long[] lowest = {-1};
+            leases.forEachMinor(leased -> {
+                if (leased >= id && (lowest[0] < 0 || leased < lowest[0])) {
+                    lowest[0] = leased;
+                }
+            });
+            return lowest[0];
+        }
+        return ceiling(id);
     }
 
     /** Returns whether a message has become READY since the last call, and clears that flag. */
@@ -265,10 +289,15 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         }
     }
 
-    /** Makes a DELAYED message READY. */
+    /** Makes a DELAYED message READY. A WAITING message loses its delay, and keeps its place in its chain. */
     void endDelay(long message, long now) {
+        long dueMillis = QueueMessageBlock.firstStateWord(message);
         leaveState(message);
-        activate(message, 0, now);
+        if (QueueMessageBlock.state(message) == QueueMessageState.WAITING) {
+            enterState(message, QueueMessageState.WAITING, 0);
+        } else {
+            enterState(message, QueueMessageState.READY, Math.min(dueMillis, now));
+        }
     }
 
     /** Removes a message; its block is not freed. */
@@ -458,19 +487,21 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         if (notBefore > now) {
             enterState(message, QueueMessageState.DELAYED, notBefore);
         } else {
-            enterState(message, QueueMessageState.READY, 0);
+            enterState(message, QueueMessageState.READY, now);
         }
     }
 
     /**
      * Sets a message's state and adds it to that state's indexes. The message must not be in the indexes of another
      * state.
+     *
+     * @param notBefore the earliest delivery time. For READY, when the message became ready; 0 for its publication
      */
     private void enterState(long message, QueueMessageState state, long notBefore) {
         QueueMessageBlock.setState(message, state);
         countsByState[state.code()]++;
         if (state == QueueMessageState.READY) {
-            ready.add(message);
+            ready.add(message, notBefore == 0 ? QueueMessageBlock.publishedMillis(message) : notBefore);
             becameReady = true;
         } else {
             QueueMessageBlock.setFirstStateWord(message, notBefore);

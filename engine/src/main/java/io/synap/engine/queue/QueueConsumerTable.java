@@ -67,6 +67,11 @@ final class QueueConsumerTable {
         return byName.find(name, length);
     }
 
+    int inFlightOf(byte[] name) {
+        Consumer consumer = byName.find(name);
+        return consumer == null ? 0 : consumer.inFlight;
+    }
+
     /**
      * Adds a new consumer.
      *

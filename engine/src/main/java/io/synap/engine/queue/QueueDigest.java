@@ -17,13 +17,16 @@ final class QueueDigest {
         digest = KeyHash.mix(digest, queue.nextDedupNumber);
         digest = KeyHash.mix(digest, queue.deliveryCounter);
         digest = KeyHash.mix(digest, queue.tailRequeueCount);
-        for (long setting : queue.copyOfSettings()) {
+        for (long setting : queue.storedSettings()) {
             digest = KeyHash.mix(digest, setting);
         }
         for (long counter : queue.copyOfCounters()) {
             digest = KeyHash.mix(digest, counter);
         }
         digest = queue.redrives.digest(digest);
+        if (queue.rateWindow != null) {
+            digest = queue.rateWindow.digest(digest);
+        }
         QueueBacklog backlog = queue.backlog;
         for (long id = range.firstItemAtOrAfter(0, backlog::ceiling);
                 id >= 0;
@@ -49,7 +52,7 @@ final class QueueDigest {
         // holds the message.
         digest = KeyHash.mix(digest, RawMemory.getInt(message + 24) & ~(QueueMessageBlock.OUT_OF_ORDER << 24));
         // The state words of a READY message are local list pointers and are left out, unless they hold its position
-        // after a requeue at the tail.
+        // after a requeue at the tail. So is the time at which it became ready, which earlier versions do not keep.
         if (QueueMessageBlock.state(message) != QueueMessageState.READY) {
             digest = KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message));
         } else if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {

@@ -16,6 +16,7 @@ import io.synap.protocol.oplog.OperationType;
  * i32 number of consumers with messages in flight, for each: i32 number, bytes name
  * i64 the id below which messages were purged, i64 number of messages requeued at the tail; both are missing in
  *     images of earlier versions
+ * only with a rate limit: the format of {@link DeliveryRateWindow}
  * </pre>
  */
 final class QueueImageCodec {
@@ -25,6 +26,7 @@ final class QueueImageCodec {
 
     static long bytesMax(Queue queue) {
         long bytes = ShardImageBuffer.itemBytes(0, queue.name().length, FIXED_BYTES_MAX) + queue.redrives.imageBytes();
+        bytes += queue.rateWindow == null ? 0 : DeliveryRateWindow.IMAGE_BYTES_MAX;
         for (QueueConsumerTable.Consumer consumer : queue.consumers.all()) {
             bytes += 8 + consumer.name().length;
         }
@@ -38,7 +40,7 @@ final class QueueImageCodec {
         body.putLong(queue.nextDeadLetterNumber);
         body.putLong(queue.nextDedupNumber);
         body.putLong(queue.deliveryCounter);
-        putAll(body, queue.copyOfSettings());
+        putAll(body, queue.storedSettings());
         putAll(body, queue.copyOfCounters());
         queue.redrives.write(body);
         body.putInt(queue.consumers.activeCount());
@@ -50,6 +52,9 @@ final class QueueImageCodec {
         }
         body.putLong(queue.dedup.purgedBelowId());
         body.putLong(queue.tailRequeueCount);
+        if (queue.rateWindow != null) {
+            queue.rateWindow.write(body);
+        }
         target.end(body);
     }
 
@@ -81,6 +86,9 @@ final class QueueImageCodec {
             queue.ownDedup().onPurged(purgedBelowId);
         }
         queue.tailRequeueCount = body.hasMore() ? body.getLong() : 0;
+        if (queue.rateWindow != null) {
+            queue.rateWindow.restore(body);
+        }
     }
 
     private static void putAll(ShardImageItemWriter body, long[] values) {

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * 26  u8   state (bits 0-3) and priority (bits 4-7)
  * 27  u8   flags
  * 28  i64  first state word. READY: the previous message in its list. DELAYED, WAITING: the earliest delivery
- *          time. LEASED: the lease deadline. DEAD: the dead letter number. With AT_TAIL: the id that it follows
+ *          time. LEASED: the lease deadline. DEAD: the dead letter number. With AT_TAIL: the id that it follows.
+ *          With only OUT_OF_ORDER: when it became ready
  * 36  i64  second state word. READY: the next message in its list. LEASED: the consumer's number.
  *          With AT_TAIL: its requeue number
  * 44  i64  TTL deadline, only with HAS_TTL
@@ -140,6 +141,26 @@ public final class QueueMessageBlock {
     /** When its lease ends, in milliseconds since 1970; 0 unless it is LEASED. */
     public static long leaseDeadline(long message) {
         return state(message) == QueueMessageState.LEASED ? firstStateWord(message) : 0;
+    }
+
+    /**
+     * When its delay ends, in milliseconds since 1970. It is 0 unless the message is DELAYED, or is WAITING and has a
+     * delay left at this time.
+     */
+    public static long dueMillis(long message, long now) {
+        QueueMessageState state = state(message);
+        boolean hasDelay = state == QueueMessageState.DELAYED
+                || (state == QueueMessageState.WAITING && firstStateWord(message) > now);
+        return hasDelay ? firstStateWord(message) : 0;
+    }
+
+    /** When a READY message became ready, in milliseconds since 1970. */
+    static long readyMillis(long message) {
+        if (hasFlag(message, AT_TAIL)) {
+            // A requeue at the tail has no delay, and is the last event.
+            return DeliveryHistory.lastEventMillis(historyAddress(message));
+        }
+        return hasFlag(message, OUT_OF_ORDER) ? firstStateWord(message) : publishedMillis(message);
     }
 
     /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */

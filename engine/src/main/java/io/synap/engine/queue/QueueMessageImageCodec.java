@@ -77,9 +77,12 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         if (QueueMessageBlock.state(message) == QueueMessageState.READY
                 && !QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             // The state words of a READY message are list pointers. They are only valid in this process, and are
-            // rebuilt on restore.
+            // rebuilt on restore. The item has the time at which the message became ready instead, or 0 for the time
+            // of its publication. Earlier versions write 0, and ignore the word.
+            long readyMillis = QueueMessageBlock.readyMillis(message);
             QueueMessageBlock.setFlag(copy, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
-            QueueMessageBlock.setFirstStateWord(copy, 0);
+            QueueMessageBlock.setFirstStateWord(
+                    copy, readyMillis == QueueMessageBlock.publishedMillis(message) ? 0 : readyMillis);
             QueueMessageBlock.setSecondStateWord(copy, 0);
         }
         if (large) {

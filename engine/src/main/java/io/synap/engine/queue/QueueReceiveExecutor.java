@@ -39,14 +39,15 @@ final class QueueReceiveExecutor {
         }
         timerBudget = TIMERS_MAX - QueueTimerProcessor.advanceMessages(queue, TIMERS_MAX, now);
         int delivered = 0;
-        if (!queue.isPaused() && queue.backlog.ready().size() > 0) {
+        int allowed = (int) Math.min(countMax, queue.deliveryAllowance(now, noAck));
+        if (!queue.isPaused() && queue.backlog.ready().size() > 0 && allowed > 0) {
             if (noAck) {
-                delivered = deliverWithoutAck(queue, countMax, now, sink);
+                delivered = deliverWithoutAck(queue, allowed, now, sink);
             } else {
                 QueueConsumerTable.Consumer recipient =
                         consumer != null ? consumer : queue.ownConsumers().add(name, nameLength, queueCount);
                 long lease = leaseMillis > 0 ? leaseMillis : queue.setting(QueueSetting.LEASE_MILLIS);
-                delivered = lease(queue, recipient, countMax, lease, now, sink);
+                delivered = lease(queue, recipient, allowed, lease, now, sink);
             }
         }
         if (timerBudget < TIMERS_MAX || delivered > 0) {
@@ -75,7 +76,7 @@ final class QueueReceiveExecutor {
             sink.value(message);
             delivered++;
         }
-        queue.increment(QueueCounter.DELIVERED, delivered);
+        queue.countDeliveries(delivered, now);
         return delivered;
     }
 
@@ -93,7 +94,7 @@ final class QueueReceiveExecutor {
             queue.freeRemovedMessage(message);
             delivered++;
         }
-        queue.increment(QueueCounter.DELIVERED, delivered);
+        queue.countDeliveries(delivered, now);
         queue.increment(QueueCounter.ACKED, delivered);
         return delivered;
     }

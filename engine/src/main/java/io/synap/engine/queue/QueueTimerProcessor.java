@@ -1,6 +1,7 @@
 package io.synap.engine.queue;
 
 import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueSetting;
 
 /** Processes the due timers of a queue. Stateless. */
 final class QueueTimerProcessor {
@@ -9,6 +10,10 @@ final class QueueTimerProcessor {
     /** Processes at most this many due timers; returns how many. */
     static long advance(Queue queue, long limit, long now) {
         long processed = advanceMessages(queue, limit, now);
+        if (processed < limit && queue.rateWindow != null && queue.rateWindowReopensAt() <= now) {
+            queue.rateWindow.removeExpired(now, queue.setting(QueueSetting.RATE_PERIOD_MILLIS));
+            processed++;
+        }
         while (processed < limit && queue.dedup.nextExpiryMillis() <= now) {
             queue.dedup.expireFirst();
             processed++;

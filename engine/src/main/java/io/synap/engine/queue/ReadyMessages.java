@@ -13,13 +13,14 @@ import org.jspecify.annotations.Nullable;
  * Confined to its shard's lock.
  *
  * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
- * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
+ * Messages that belong in the middle, were requeued at the tail, or became ready after their publication go to a separate
+ * out-of-order index. The head of a list has therefore been ready for longer than the rest of it.
  * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
  * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
  * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
  * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
- * number.
+ * number. In any other out-of-order message, the first holds the time at which it became ready.
  */
 final class ReadyMessages {
     static final int PRIORITIES = 10;
@@ -47,6 +48,9 @@ final class ReadyMessages {
      * and position, and minor is the requeue number.
      */
     private OrderedIndex outOfOrder;
+    /** The messages that are in no list, keyed by ({@link QueueMessageBlock#readyMillis}, message id). */
+    private OrderedIndex byReadyTime;
+
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
     private OrderedIndex requeuedAtTail;
 
@@ -62,6 +66,7 @@ final class ReadyMessages {
         this.byteCounter = byteCounter;
         this.messages = messages;
         this.outOfOrder = memory.emptyIndex;
+        this.byReadyTime = memory.emptyIndex;
         this.requeuedAtTail = memory.emptyIndex;
     }
 
@@ -96,25 +101,19 @@ final class ReadyMessages {
         return oldest;
     }
 
-    /** When the oldest message was published; 0 if there is none. It unpacks nothing, so metrics may call it. */
-    long oldestPublishedMillis() {
-        long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
-        long oldestId = oldest == 0 ? Long.MAX_VALUE : QueueMessageBlock.id(oldest);
-        long millis = oldest == 0 ? 0 : QueueMessageBlock.publishedMillis(oldest);
+    /** The earliest time at which a message became ready; 0 without one. It unpacks nothing, so metrics may call it. */
+    long oldestReadyMillis() {
+        long millis = byReadyTime.firstMajor();
         for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
-            int priority = Integer.numberOfTrailingZeros(bits);
-            Level level = level(priority);
-            long message = firstUnpacked(priority, level);
-            if (message != 0 && QueueMessageBlock.id(message) < oldestId) {
-                oldestId = QueueMessageBlock.id(message);
-                millis = QueueMessageBlock.publishedMillis(message);
+            Level level = level(Integer.numberOfTrailingZeros(bits));
+            if (level.head != 0) {
+                millis = Math.min(millis, QueueMessageBlock.publishedMillis(level.head));
             }
-            if (level.packed != null && level.packed.firstId() < oldestId) {
-                oldestId = level.packed.firstId();
-                millis = level.packed.firstPublishedMillis();
+            if (level.packed != null) {
+                millis = Math.min(millis, level.packed.firstPublishedMillis());
             }
         }
-        return millis;
+        return size == 0 ? 0 : millis;
     }
 
     private long firstOfPriority(int priority) {
@@ -123,11 +122,6 @@ final class ReadyMessages {
         if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
             placeUnpacked(packed.takeFirst(), packed, level);
         }
-        return firstUnpacked(priority, level);
-    }
-
-    /** The first message of a priority that has a block; 0 if there is none. */
-    private long firstUnpacked(int priority, Level level) {
         long head = level.head;
         if (level.outOfOrderCount == 0) {
             return head;
@@ -142,10 +136,11 @@ final class ReadyMessages {
                 : messages.get(indexItem.payload);
     }
 
-    void add(long message) {
+    /** Adds a message that became ready at this time. */
+    void add(long message, long readyMillis) {
         int priority = QueueMessageBlock.priority(message);
         Level level = getOrCreateLevel(priority);
-        place(message, level);
+        place(message, readyMillis, level);
         countAdded(priority, level);
     }
 
@@ -191,7 +186,7 @@ final class ReadyMessages {
     /** The content of the message's index page stays the same, so open snapshots need no copy of it. */
     private void placeUnpacked(long message, PackedMessageList source, Level level) {
         messages.updateAddress(QueueMessageBlock.id(message), message);
-        place(message, level);
+        place(message, QueueMessageBlock.publishedMillis(message), level);
         if (source.isEmpty()) {
             level.packed = null;
         }
@@ -241,28 +236,37 @@ final class ReadyMessages {
     }
 
     /** Puts a message into the list or the out-of-order index. */
-    private void place(long message, Level level) {
+    private void place(long message, long readyMillis, Level level) {
         long id = QueueMessageBlock.id(message);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             requeuedAtTail = memory.ownIndex(requeuedAtTail);
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
             addOutOfOrder(message, level);
-        } else if (level.head == 0) {
-            link(0, message, 0, level);
-        } else if (id > QueueMessageBlock.id(level.tail)) {
+        } else if (readyMillis != QueueMessageBlock.publishedMillis(message) || !tryLink(message, id, level)) {
+            QueueMessageBlock.setFirstStateWord(message, readyMillis);
+            addOutOfOrder(message, level);
+        }
+    }
+
+    /** Links a message at an end of the list; false if its id belongs in the middle. */
+    private static boolean tryLink(long message, long id, Level level) {
+        if (level.head == 0 || id > QueueMessageBlock.id(level.tail)) {
             link(level.tail, message, 0, level);
         } else if (id < QueueMessageBlock.id(level.head)) {
             link(0, message, level.head, level);
         } else {
-            addOutOfOrder(message, level);
+            return false;
         }
+        return true;
     }
 
     private void addOutOfOrder(long message, Level level) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
         outOfOrder = memory.ownIndex(outOfOrder);
         outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
+        byReadyTime = memory.ownIndex(byReadyTime);
+        byReadyTime.insert(QueueMessageBlock.readyMillis(message), QueueMessageBlock.id(message), 0);
         level.outOfOrderCount++;
     }
 
@@ -272,17 +276,18 @@ final class ReadyMessages {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ true);
         QueueMessageBlock.setFirstStateWord(message, afterId);
         QueueMessageBlock.setSecondStateWord(message, requeueNumber);
-        add(message);
+        add(message, QueueMessageBlock.readyMillis(message));
     }
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
         Level level = level(priority);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
-            if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
+            if (!outOfOrder.remove(major(message), requeueNumberOf(message))
+                    || !byReadyTime.remove(QueueMessageBlock.readyMillis(message), QueueMessageBlock.id(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
+            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             level.outOfOrderCount--;
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
                 QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
@@ -313,6 +318,7 @@ final class ReadyMessages {
     /** Frees at most this many items of each index; false if nothing is left. */
     boolean free(int limit) {
         boolean more = outOfOrder.removeFirst(limit);
+        more |= byReadyTime.removeFirst(limit);
         for (Level level : levels) {
             more |= level != null && level.packed != null && level.packed.free(limit);
         }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive or ack
  * executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
- * Lease expiry, delays, TTLs and redrives run in {@link #fireDueTimers}. All changes depend only on the operations and their
+ * Lease expiry, delays, TTLs, redrives and the reopening of rate windows run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
  * <p>Each message is one off-heap block, unless it waits in a {@link PackedMessageList}. {@link QueueBacklog} holds a
@@ -78,7 +78,7 @@ public final class ShardQueueStore implements DataTypeStore {
         return queues.find(name, length);
     }
 
-    /** Whether the queue exists and has a message that can be received. */
+    /** Whether the queue exists and has a message that can be received within its delivery limits. */
     public boolean hasReady(byte[] name) {
         Queue queue = queues.find(name);
         return queue != null && queue.hasReady();
@@ -127,6 +127,7 @@ public final class ShardQueueStore implements DataTypeStore {
             delete(queue, sequence, outcome);
             return;
         }
+        boolean wasAtLimit = queue.isAtDeliveryLimit();
         switch (type) {
             case OperationType.QUEUE_PUBLISH -> publisher.publish(queue, operation, now, outcome);
             case OperationType.QUEUE_RECEIVE -> receiver.receive(queue, count, operation, now, outcome, sink);
@@ -134,15 +135,21 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_NACK -> ackExecutor.nack(queue, operation, now, outcome);
             case OperationType.QUEUE_REJECT -> ackExecutor.reject(queue, operation, now, outcome);
             case OperationType.QUEUE_EXTEND -> ackExecutor.extend(queue, operation, now, outcome);
-            case OperationType.QUEUE_REDRIVE -> ackExecutor.redrive(queue, operation, now, outcome);
+            case OperationType.QUEUE_REDRIVE -> {
+                if (QueueOperationCodec.promotes(operation)) {
+                    ackExecutor.promote(queue, operation, now, outcome);
+                } else {
+                    ackExecutor.redrive(queue, operation, now, outcome);
+                }
+            }
             case OperationType.QUEUE_REMOVE -> ackExecutor.remove(queue, operation, now, outcome);
             case OperationType.QUEUE_PURGE -> purge(queue, operation, now, outcome);
             case OperationType.QUEUE_BEGIN_REDRIVE -> beginRedrive(queue, operation, now, outcome);
             case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         }
-        // With a prefetch limit, settling messages can unblock a consumer even if no message became ready.
-        boolean mayReceiveMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
+        // Under a limit, an operation can unblock a consumer even if no message became ready.
+        boolean mayReceiveMore = wasAtLimit || (outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0);
         rescheduleAndNotify(queue, outcome.applied() && mayReceiveMore);
     }
 

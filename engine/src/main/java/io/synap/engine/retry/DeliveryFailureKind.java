@@ -9,7 +9,7 @@ public enum DeliveryFailureKind {
     FAILED,
     /**
      * The consumer released the message without starting to process it. This does not count as a delivery, and the
-     * message can be received at once.
+     * message can be received at once, unless the consumer has postponed it.
      */
     RETURNED,
     /**

@@ -222,6 +222,9 @@ final class QueueDeterminismTest {
         assertThat(right.shard.digest()).isEqualTo(left.shard.digest());
         assertThat(right.shard.usedBytes()).isEqualTo(left.shard.usedBytes());
         assertThat(right.shard.nextDeadline()).isEqualTo(left.shard.nextDeadline());
+        if (left.shard.queues().count() > 0) {
+            assertThat(right.queue().oldestReadyMillis()).isEqualTo(left.queue().oldestReadyMillis());
+        }
     }
 
     private static Bytes encoded(long operation) {

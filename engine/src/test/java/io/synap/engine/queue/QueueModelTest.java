@@ -32,6 +32,8 @@ final class QueueModelTest {
                     Operation operation = history.next();
                     String context =
                             round + "." + i + ": " + operation.getClass().getSimpleName();
+                    boolean hadReady = model.hasReady();
+                    store.ready.clear();
                     model.apply(operation, history.now);
                     store.now = history.now;
                     List<QueueEngineFixture.Received> received = new ArrayList<>();
@@ -44,6 +46,16 @@ final class QueueModelTest {
                     assertItems(context, outcome, model);
                     assertThat(store.shard.sequence()).as(context).isEqualTo(model.sequence);
                     assertThat(store.shard.nextDeadline()).as(context).isEqualTo(model.nextDeadline());
+                    assertThat(store.shard
+                                    .queues()
+                                    .hasReady(QueueEngineFixture.name().toArray()))
+                            .as(context)
+                            .isEqualTo(model.hasReady());
+                    if (!hadReady && model.hasReady()) {
+                        assertThat(store.ready)
+                                .as(context + " wakes a receiver")
+                                .isNotEmpty();
+                    }
                     if (model.exists && i % 5 == 0) {
                         assertSame(context, store.queue(), model);
                         assertOneInFlightPerKey(context, model);
@@ -92,6 +104,7 @@ final class QueueModelTest {
                             .filter(item -> item.priority == each && item.state == QueueMessageState.READY)
                             .count());
         }
+        assertThat(queue.oldestReadyMillis()).as(context).isEqualTo(model.oldestReadyMillis());
         assertThat(queue.depth()).as(context).isEqualTo(model.live.size());
         assertThat(queue.bytes()).as(context).isEqualTo(model.bytes());
         assertThat(queue.consumersInFlight()).as(context).isEqualTo(consumers.size());

@@ -35,6 +35,7 @@ final class QueueReferenceModel {
     final Map<QueueSetting, Long> settings = new EnumMap<>(QueueSetting.class);
     private final DeduplicationReferenceModel dedup = new DeduplicationReferenceModel();
 
+    private final RateReferenceModel rate = new RateReferenceModel();
     private long nextId = 1;
     private long nextLetter;
     private long deliveryCounter;
@@ -89,6 +90,7 @@ final class QueueReferenceModel {
             case QueueOperation.Extend extend ->
                 settle(extend.receipts(), now, item -> item.leaseEnd = now + extend.leaseMillis());
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> redrive(id, now));
+            case QueueOperation.Promote promote -> promote.ids().forEach(id -> promote(id, now));
             case QueueOperation.Remove remove -> remove.ids().forEach(id -> remove(id, remove.onlyDead(), now));
             case QueueOperation.Purge purge -> purge(purge.scope(), now);
             case QueueOperation.Delete ignored -> {
@@ -118,6 +120,7 @@ final class QueueReferenceModel {
             letters.clear();
             settings.clear();
             dedup.clear();
+            rate.configure(0, 1);
             nextLetter = 1;
             deliveryCounter = 0;
         }
@@ -125,6 +128,7 @@ final class QueueReferenceModel {
             applied |= setting(setting) != value;
             settings.put(setting, value);
         });
+        rate.configure(setting(QueueSetting.RATE_MAX), setting(QueueSetting.RATE_PERIOD_MILLIS));
     }
 
     private void publish(QueueOperation.Publish publish, long now) {
@@ -216,7 +220,7 @@ final class QueueReferenceModel {
             room = Math.min(room, prefetch - inFlight(consumer));
         }
         long lease = receive.leaseMillis() > 0 ? receive.leaseMillis() : setting(QueueSetting.LEASE_MILLIS);
-        while (setting(QueueSetting.PAUSED) == 0 && received.size() < room) {
+        while (setting(QueueSetting.PAUSED) == 0 && received.size() < room && hasFreeSlot() && rate.allows(now)) {
             ReferenceModelMessage item = next();
             if (item == null) {
                 break;
@@ -231,6 +235,7 @@ final class QueueReferenceModel {
                 continue;
             }
             deliveryCounter++;
+            rate.delivered(now);
             item.delivery++;
             item.count++;
             item.state = QueueMessageState.LEASED;
@@ -244,6 +249,46 @@ final class QueueReferenceModel {
             }
         }
         number = received.size();
+    }
+
+    private boolean hasFreeSlot() {
+        long most = setting(QueueSetting.IN_FLIGHT_MAX);
+        return most == 0
+                || live.values().stream().filter(ReferenceModelMessage::leased).count() < most;
+    }
+
+    /** Whether waiting receivers have a reason to try. */
+    boolean hasReady() {
+        return exists
+                && setting(QueueSetting.PAUSED) == 0
+                && next() != null
+                && hasFreeSlot()
+                && rate.nextEnd() == Long.MAX_VALUE;
+    }
+
+    long oldestReadyMillis() {
+        return live.values().stream()
+                .filter(item -> item.state == QueueMessageState.READY)
+                .mapToLong(item -> item.readySince)
+                .min()
+                .orElse(0);
+    }
+
+    private void promote(long id, long now) {
+        ReferenceModelMessage item = live.get(id);
+        boolean hasDelay = item != null
+                && (item.state == QueueMessageState.DELAYED
+                        || (item.state == QueueMessageState.WAITING && item.notBefore > now));
+        if (item != null && hasDelay) {
+            endDelay(item, now);
+        }
+        report(hasDelay ? null : ErrorCode.MESSAGE_NOT_FOUND, id);
+    }
+
+    private void endDelay(ReferenceModelMessage item, long now) {
+        long due = item.notBefore;
+        enter(item, 0, now);
+        item.readySince = Math.min(due, now);
     }
 
     long inFlight(String consumer) {
@@ -293,15 +338,20 @@ final class QueueReferenceModel {
     private void ended(ReferenceModelMessage item, Bytes error, long delay, long now) {
         long most =
                 item.message.maxDeliveries() > 0 ? item.message.maxDeliveries() : setting(QueueSetting.MAX_DELIVERIES);
-        boolean failed = delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL;
+        boolean postponed = delay > 0 && (delay & QueueOperationCodec.POSTPONES) != 0;
+        boolean failed =
+                !postponed && (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL);
         if (failed && item.count >= most) {
             die(item, DeathReason.MAX_DELIVERIES, error, now);
             return;
         }
         told(item, error);
         item.lost = delay == QueueOperationCodec.SUBSCRIPTION_LOST ? Math.min(8, item.lost + 1) : 0;
-        item.count -= delay == QueueOperationCodec.RELEASE || delay == QueueOperationCodec.SUBSCRIPTION_LOST ? 1 : 0;
-        long wait = Math.max(0, delay);
+        item.count -=
+                postponed || delay == QueueOperationCodec.RELEASE || delay == QueueOperationCodec.SUBSCRIPTION_LOST
+                        ? 1
+                        : 0;
+        long wait = postponed ? delay - QueueOperationCodec.POSTPONES : Math.max(0, delay);
         if (delay == QueueOperationCodec.BACKOFF) {
             wait = backoff(item, item.count);
         } else if (item.lost > 2) {
@@ -402,6 +452,10 @@ final class QueueReferenceModel {
 
     private long advance(long most, long now) {
         long done = endOfTimes(most, now);
+        if (done < most && rate.nextEnd() <= now) {
+            rate.forgetEnded(now);
+            done++;
+        }
         while (done < most && dedup.nextEnd() <= now) {
             dedup.endFirst();
             done++;
@@ -424,7 +478,7 @@ final class QueueReferenceModel {
     }
 
     long nextDeadline() {
-        long next = Math.min(dedup.nextEnd(), nextLetterEnd());
+        long next = Math.min(Math.min(dedup.nextEnd(), rate.nextEnd()), nextLetterEnd());
         for (ReferenceModelMessage item : live.values()) {
             next = Math.min(next, item.leased() ? item.leaseEnd : item.timer());
         }
@@ -451,7 +505,7 @@ final class QueueReferenceModel {
                 if (timed.ttlDeadline <= now) {
                     die(timed, DeathReason.EXPIRED, Bytes.EMPTY, now);
                 } else {
-                    enter(timed, 0, now);
+                    endDelay(timed, now);
                 }
             } else {
                 break;
@@ -465,6 +519,7 @@ final class QueueReferenceModel {
     private void enter(ReferenceModelMessage item, long notBefore, long now) {
         live.put(item.id, item);
         item.notBefore = notBefore;
+        item.readySince = now;
         item.inItsPlace();
         item.state = QueueMessageState.WAITING;
         if (item.message.orderingKey().length() == 0) {
@@ -489,6 +544,7 @@ final class QueueReferenceModel {
             boolean isActive = active.get(item.message.orderingKey().toString()) == item;
             if (isActive && item.state == QueueMessageState.WAITING) {
                 item.state = item.notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
+                item.readySince = now;
             } else if (!isActive && item.state != QueueMessageState.WAITING) {
                 item.notBefore = item.state == QueueMessageState.DELAYED ? item.notBefore : 0;
                 item.inItsPlace();

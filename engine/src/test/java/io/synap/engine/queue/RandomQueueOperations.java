@@ -72,18 +72,27 @@ final class RandomQueueOperations {
             return new QueueOperation.Ack(queue, receipts());
         }
         if (kind < 840) {
-            long delay = switch (random.nextInt(7)) {
+            long delay = switch (random.nextInt(8)) {
                 case 0 -> QueueOperationCodec.BACKOFF;
                 case 1 -> QueueOperationCodec.RELEASE;
                 case 2 -> QueueOperationCodec.SUBSCRIPTION_LOST;
                 case 3 -> QueueOperationCodec.RELEASE_COUNTED;
                 case 4 -> QueueOperationCodec.REQUEUE_AT_TAIL;
+                case 5 -> QueueOperationCodec.POSTPONES | random.nextInt(1, 200);
                 default -> upTo(2, 200);
             };
             return new QueueOperation.Nack(queue, delay, error(), receipts());
         }
         if (kind < 870) {
             return new QueueOperation.Reject(queue, error(), receipts());
+        }
+        if (kind < 878) {
+            // The latest messages are the most likely to have a delay left.
+            return new QueueOperation.Promote(
+                    queue,
+                    ids().stream()
+                            .map(id -> random.nextBoolean() ? id : Math.max(0, published - id % 8))
+                            .toList());
         }
         if (kind < 890) {
             return new QueueOperation.Extend(queue, random.nextInt(1, 500), receipts());
@@ -158,6 +167,9 @@ final class RandomQueueOperations {
             case FAIRNESS_EVERY -> random.nextInt(5);
             case DEAD_LETTERS_MAX -> upTo(4, 30);
             case DEAD_LETTER_RETENTION_MILLIS -> random.nextInt(3) * 500L;
+            case IN_FLIGHT_MAX -> random.nextInt(3) * 6L;
+            case RATE_MAX -> random.nextInt(3) * 25L;
+            case RATE_PERIOD_MILLIS -> random.nextInt(1, 600);
             case PAUSED -> random.nextInt(4) == 0 ? 1 : 0;
         };
     }

@@ -22,6 +22,7 @@ final class ReferenceModelMessage {
 
     long placeNumber;
     long notBefore;
+    long readySince;
     long leaseEnd;
     String consumer = "";
     int delivery;

@@ -16,6 +16,7 @@ import io.synap.server.core.node.ShardAccessor;
 import java.lang.foreign.Arena;
 import java.util.Arrays;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The internal queues: those that the server creates, for notifications, jobs and its benchmark. Stateless. */
 public final class InternalQueues {
@@ -29,6 +30,16 @@ public final class InternalQueues {
     public static boolean isInternal(byte[] name) {
         return name.length >= INTERNAL_PREFIX.length
                 && Arrays.equals(name, 0, INTERNAL_PREFIX.length, INTERNAL_PREFIX, 0, INTERNAL_PREFIX.length);
+    }
+
+    /** The job type of a user to which the queue belongs; null for other queues, and for those of built-in types. */
+    public static @Nullable String userJobType(byte[] queue) {
+        String name = new String(queue, UTF_8);
+        return name.startsWith(JobStorageNames.PREFIX)
+                        && name.length() > JobStorageNames.PREFIX.length()
+                        && !BUILT_IN_QUEUES.contains(name)
+                ? name.substring(JobStorageNames.PREFIX.length())
+                : null;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.core.node.WaitingReceive;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -50,10 +51,12 @@ final class LongPoll {
             DataTypeStore.Kind kind,
             List<byte[]> names,
             long waitMillis,
+            @Nullable WaitingReceive receive,
             PendingReply reply,
             Attempt attempt) {
         LongPoll poll = new LongPoll(loop, waiters, kind, names, reply, attempt);
-        if (poll.waiter.tryNow()) {
+        boolean awaitsTurn = receive != null && poll.waiter.beginReceive(receive);
+        if (!awaitsTurn && poll.waiter.tryNow()) {
             return poll;
         }
         poll.timer = timers.schedule(poll::onTimeout, Math.max(1, waitMillis), TimeUnit.MILLISECONDS);

@@ -1,6 +1,8 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.server.core.node.WaitingReceive;
 import io.synap.server.core.value.ResultEncoder;
+import org.jspecify.annotations.Nullable;
 
 /** A long-poll reply, which may wait for a message or an event. */
 public interface LongPollReply {
@@ -11,14 +13,27 @@ public interface LongPollReply {
      */
     boolean write(ResultEncoder out, boolean isLastAttempt);
 
+    /** Null unless the poll receives from a queue. */
+    default @Nullable WaitingReceive receive() {
+        return null;
+    }
+
     /** Returns a reply that also runs an action after the response is written. */
     default LongPollReply then(Runnable afterWrite) {
-        return (out, isLastAttempt) -> {
-            boolean written = write(out, isLastAttempt);
-            if (written) {
-                afterWrite.run();
+        return new LongPollReply() {
+            @Override
+            public boolean write(ResultEncoder out, boolean isLastAttempt) {
+                boolean written = LongPollReply.this.write(out, isLastAttempt);
+                if (written) {
+                    afterWrite.run();
+                }
+                return written;
             }
-            return written;
+
+            @Override
+            public @Nullable WaitingReceive receive() {
+                return LongPollReply.this.receive();
+            }
         };
     }
 }

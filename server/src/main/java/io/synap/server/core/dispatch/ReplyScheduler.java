@@ -358,6 +358,7 @@ public final class ReplyScheduler {
                             kind,
                             names,
                             Math.min(waitMillis, limits.waitMillisMax()),
+                            poll.receive(),
                             reply,
                             isLastAttempt -> tryPoll(reply, poll, isLastAttempt))
                     .registerIn(router.polls);

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>A queue message wakes the oldest waiter. Each successful waiter wakes the next, until one finds nothing. A
  * non-blocking client may take the message first; the woken waiter then keeps its position. A waiter that already holds
- * its maximum number of messages is skipped.
+ * its maximum number of messages is skipped. Under a delivery limit, waiters {@linkplain Waiter#awaitTurn take turns}.
  * <li>A room event wakes all waiters.
  * <li>Keys (as in BLPOP) are served strictly in order: only the head of a wait queue is woken and may pop, and it wakes
  * its successor when it leaves.
@@ -102,7 +102,10 @@ public final class BlockedClientRegistry {
         @Nullable
         List<Runnable> deferredActions;
 
+        int size;
+
         WaitQueue add(WaitQueueEntry entry) {
+            size++;
             link(last, entry);
             link(entry, null);
             return this;
@@ -111,6 +114,7 @@ public final class BlockedClientRegistry {
         /** Unlinks an entry; returns null if the wait queue became empty. */
         @Nullable
         WaitQueue remove(WaitQueueEntry entry) {
+            size--;
             link(entry.previous, entry.next);
             return first == null ? null : this;
         }
@@ -146,6 +150,36 @@ public final class BlockedClientRegistry {
     /** The number of waiters for names in this shard. */
     public int waiterCount(int shard) {
         return waiterCountsByShard.get(shard);
+    }
+
+    /** The number of receives and subscriptions that wait for a message of this queue. */
+    public int queueWaiterCount(byte[] queue) {
+        int[] count = {0};
+        withWaitQueue(keyOfQueue(queue), waitQueue -> count[0] = waitQueue.size);
+        return count[0];
+    }
+
+    /** The consumers that wait in a receive from this queue, in their order. */
+    public List<ConnectedConsumer> waitingConsumers(byte[] queue) {
+        List<ConnectedConsumer> consumers = new ArrayList<>();
+        withWaitQueue(keyOfQueue(queue), waitQueue -> {
+            for (WaitQueueEntry entry = waitQueue.first; entry != null; entry = entry.next) {
+                ConnectedConsumer consumer = entry.waiter.consumer;
+                if (consumer != null) {
+                    consumers.add(consumer);
+                }
+            }
+        });
+        return consumers;
+    }
+
+    private static WaitQueueKey keyOfQueue(byte[] queue) {
+        return new WaitQueueKey(
+                DataTypeStore.Kind.QUEUE,
+                Bytes.of(queue),
+                HashSlots.shardOf(queue),
+                /* database= */ 0,
+                /* isSortedSet= */ false);
     }
 
     /**
@@ -329,6 +363,9 @@ public final class BlockedClientRegistry {
         /** Whether the last attempt found its shard held by a script. The waiters behind it would be blocked too. */
         private volatile boolean isBlockedByScript;
 
+        /** Null unless it is a receive from a queue. */
+        private volatile @Nullable ConnectedConsumer consumer;
+
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {
             this.loop = loop;
             this.attempt = attempt;
@@ -380,7 +417,36 @@ public final class BlockedClientRegistry {
             }
         }
 
-        /** Schedules an attempt for a later iteration of the event loop. */
+        /**
+         * Lists this waiter among the workers of its queue, and returns whether it {@linkplain #awaitTurn awaits its
+         * turn}. If not, the caller makes an attempt.
+         */
+        public boolean beginReceive(WaitingReceive receive) {
+            consumer = receive.consumer();
+            if (receive.awaitsTurn()) {
+                awaitTurn();
+            }
+            return receive.awaitsTurn();
+        }
+
+        /**
+         * Call it after {@link BlockedClientRegistry#add} instead of {@link #tryNow}, so that this waiter does not
+         * overtake the earlier ones of its queue. It wakes only the head, from which a ready message reaches the others
+         * in their order.
+         */
+        public void awaitTurn() {
+            for (WaitQueueEntry entry : entries) {
+                if (readyCheck.hasReady(entry.name.shard, entry.name.bytes.toArray())) {
+                    withWaitQueue(
+                            entry.name,
+                            waitQueue -> Objects.requireNonNull(waitQueue.first)
+                                    .waiter
+                                    .scheduleAttempt());
+                }
+            }
+        }
+
+        /** Schedules an attempt for a later iteration of the event loop. Thread-safe. */
         public void scheduleAttempt() {
             var _ = wake();
         }

@@ -91,6 +91,9 @@ public final class FeatureLevel {
     /** The level from which topics can be altered and deduplicate publishes, and compaction covers existing events. */
     public static final int TOPIC_CHANGES = OperationType.TOPIC_CHANGES_LEVEL;
 
+    /** The level from which queues limit deliveries across consumers, and postpone and promote messages. */
+    public static final int QUEUE_LIMITS = OperationType.QUEUE_LIMITS_LEVEL;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */

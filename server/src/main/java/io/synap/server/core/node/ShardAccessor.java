@@ -253,6 +253,11 @@ public final class ShardAccessor {
         return node.leaderTracker() == null || node.featureLevel().allows(level);
     }
 
+    /** Whether the stored feature level has reached this one. */
+    public boolean hasFeatureLevel(int level) {
+        return node.featureLevel().allows(level);
+    }
+
     void requireOrRaiseFeatureLevel(long operation) {
         node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leaderTracker() != null);
     }

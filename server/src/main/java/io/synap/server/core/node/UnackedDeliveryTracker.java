@@ -7,6 +7,7 @@ import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,15 +73,26 @@ public final class UnackedDeliveryTracker {
      * @param onCapacity called when a message is settled, if {@link Holder#isFull} has returned true
      * @param onLeaseChanged called with the deadline, in engine time, when the lease of a held message changes
      */
-    public Holder open(byte[] queue, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
-        QueueDeliveries[] result = new QueueDeliveries[1];
+    public Holder open(
+            byte[] queue, ConnectedConsumer consumer, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
+        Holder[] result = new Holder[1];
         queues.compute(Bytes.of(queue), (name, existing) -> {
             QueueDeliveries deliveries = existing == null ? new QueueDeliveries(name) : existing;
-            deliveries.holders++;
-            result[0] = deliveries;
+            result[0] = new Holder(deliveries, consumer, loop, onCapacity, onLeaseChanged);
+            deliveries.holders.add(result[0]);
             return deliveries;
         });
-        return new Holder(result[0], loop, onCapacity, onLeaseChanged);
+        return result[0];
+    }
+
+    /** The subscriptions to a queue, the oldest first. */
+    public List<Holder> subscriptions(byte[] queue) {
+        List<Holder> holders = new ArrayList<>();
+        queues.computeIfPresent(Bytes.of(queue), (name, deliveries) -> {
+            holders.addAll(deliveries.holders);
+            return deliveries;
+        });
+        return holders;
     }
 
     /**
@@ -145,8 +157,8 @@ public final class UnackedDeliveryTracker {
     private static final class QueueDeliveries {
         private final Bytes name;
         private final LongObjectHashMap<Entry> entries = new LongObjectHashMap<>();
-        /** The number of subscriptions. Guarded by this queue's entry in the concurrent map. */
-        private int holders;
+        /** The subscriptions. Guarded by this queue's entry in the concurrent map. */
+        private final Set<Holder> holders = new LinkedHashSet<>();
         /** The serial of the last entry; read without the lock. */
         private volatile long serial;
 
@@ -165,6 +177,7 @@ public final class UnackedDeliveryTracker {
     /** The messages that one subscription holds. Thread-safe; opened and closed on its event loop. */
     public final class Holder {
         private final QueueDeliveries queue;
+        private final ConnectedConsumer consumer;
         private final Executor loop;
         private final Runnable onCapacity;
         private final LongConsumer onLeaseChanged;
@@ -172,11 +185,21 @@ public final class UnackedDeliveryTracker {
         private boolean awaitsCapacity;
         private boolean closed;
 
-        private Holder(QueueDeliveries queue, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
+        private Holder(
+                QueueDeliveries queue,
+                ConnectedConsumer consumer,
+                Executor loop,
+                Runnable onCapacity,
+                LongConsumer onLeaseChanged) {
             this.queue = queue;
+            this.consumer = consumer;
             this.loop = loop;
             this.onCapacity = onCapacity;
             this.onLeaseChanged = onLeaseChanged;
+        }
+
+        public ConnectedConsumer consumer() {
+            return consumer;
         }
 
         /** Adds a delivered message. */
@@ -245,7 +268,10 @@ public final class UnackedDeliveryTracker {
             }
             // Oldest first, because the messages are requeued in slices, between which other consumers receive.
             unacked.sort(Comparator.comparingLong(Delivery::id));
-            queues.computeIfPresent(queue.name, (name, deliveries) -> --deliveries.holders == 0 ? null : deliveries);
+            queues.computeIfPresent(queue.name, (name, deliveries) -> {
+                deliveries.holders.remove(this);
+                return deliveries.holders.isEmpty() ? null : deliveries;
+            });
             return unacked;
         }
 

@@ -12,6 +12,7 @@ final class ChangeOperationNames {
     static final String EVICTED = "evicted";
     static final String DELETED = "del";
     static final String PERSISTED = "persist";
+    static final String PROMOTED = "promoted";
     static final String RENAMED = "renamed";
 
     private static final @Nullable String[] NAMES = names();

@@ -204,6 +204,8 @@ final class OperationChangeDecoder implements ChangeHeader {
                         ? ChangeOperationNames.RENAMED
                         : ChangeOperationNames.of(type);
             }
+            case OperationType.QUEUE_REDRIVE ->
+                QueueOperationCodec.promotes(operation) ? ChangeOperationNames.PROMOTED : ChangeOperationNames.of(type);
             case OperationType.ROOM_EXPIRE ->
                 event == KeyspaceEventType.PERSIST ? ChangeOperationNames.PERSISTED : ChangeOperationNames.of(type);
             case OperationType.ROOM_DELETE, OperationType.ROOM_LEFT ->

@@ -63,7 +63,7 @@ final class QueueAckHandlers {
 
     /**
      * Requeues deliveries of {@link QueueServiceAdapter#queue}. With {@code release}, the delivery does not count as an
-     * attempt, so no message is dead-lettered. With {@code requeue: false} of the hivellm/synap-compatible API, the
+     * attempt, so no message is dead-lettered; a delay then postpones the message. With {@code requeue: false} of the hivellm/synap-compatible API, the
      * deliveries are rejected instead.
      */
     void nack(CommandCall call) {
@@ -73,34 +73,37 @@ final class QueueAckHandlers {
             return;
         }
         long delay = delay(call);
-        adapter.queueService()
-                .beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : readErrorText(fields));
+        if (fields.flag(DeliveryFields.RELEASE)) {
+            adapter.queueService().beginPostpone(adapter.queue, delay);
+        } else {
+            adapter.queueService().beginNack(adapter.queue, delay, readErrorText(fields));
+        }
         settle(call);
     }
 
     /**
      * Returns the redelivery delay in milliseconds, or a sentinel of {@link QueueOperationCodec}: BACKOFF for the
-     * queue's backoff, RELEASE to requeue without counting the attempt, or REQUEUE_AT_TAIL.
+     * queue's backoff, or REQUEUE_AT_TAIL. A release has no sentinel.
      */
     private static long delay(CommandCall call) {
         // Clients of the hivellm/synap-compatible API expect the message at the tail of the queue.
         boolean compatibleApi = call.treatsMissingAsEmpty() || call.dialect() == ApiDialect.SHORT;
-        long noDelay = compatibleApi ? QueueOperationCodec.REQUEUE_AT_TAIL : 0;
         JsonObjectReader fields = call.payload();
         boolean backoff = fields.flag(DeliveryFields.BACKOFF);
         boolean release = fields.flag(DeliveryFields.RELEASE);
+        long noDelay = compatibleApi && !release ? QueueOperationCodec.REQUEUE_AT_TAIL : 0;
         if (backoff && release) {
             throw JsonObjectReader.invalid("'backoff' and 'release' exclude each other");
         }
         boolean inSeconds = fields.has(QueueFields.DELAY_SECS);
         if (!fields.has(QueueFields.DELAY_MS) && !inSeconds) {
-            return release ? QueueOperationCodec.RELEASE : backoff ? QueueOperationCodec.BACKOFF : noDelay;
+            return backoff ? QueueOperationCodec.BACKOFF : noDelay;
         }
         long delay = inSeconds
                 ? QueueSettingsJsonParser.secondsToMillis(fields.integer(QueueFields.DELAY_SECS))
                 : fields.integer(QueueFields.DELAY_MS);
-        if (backoff || release || delay < 0) {
-            throw JsonObjectReader.invalid("'delay_ms' is not negative, and excludes 'backoff' and 'release'");
+        if (backoff || delay < 0) {
+            throw JsonObjectReader.invalid("'delay_ms' is not negative, and excludes 'backoff'");
         }
         return inSeconds && delay == 0 ? noDelay : delay;
     }

@@ -18,9 +18,7 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
 import io.synap.server.core.value.ValueJsonCodec;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that create, describe, list and delete queues. Confined to one event loop. */
@@ -101,10 +99,14 @@ final class QueueAdminHandlers {
         ValueJsonCodec.writeNamed(out, field, name.address(), name.length());
     }
 
-    /** Writes the {@code internal} flag for a queue that the server itself uses. */
+    /** Writes the {@code internal} flag for a queue that the server itself uses, and a user's {@code job_type}. */
     static void writeInternalFlag(ResultEncoder out, NativeRange queue) {
         if (InternalQueues.isInternal(queue.toArray())) {
             out.name("internal").flag(true);
+            String jobType = InternalQueues.userJobType(queue.toArray());
+            if (jobType != null) {
+                out.name("job_type").text(jobType);
+            }
         }
     }
 
@@ -164,24 +166,24 @@ final class QueueAdminHandlers {
 
     private void stats(CommandCall call) {
         adapter.readQueue(call);
-        QueueStatsSnapshot stats = adapter.stats();
-        Map<String, Object> fields = new LinkedHashMap<>(stats.metrics(adapter.now()));
-        fields.put("settings", stats.settings());
-        if (InternalQueues.isInternal(adapter.queue.toArray())) {
-            fields.put("internal", true);
-        }
-        call.out().any(fields);
+        QueueStatsSnapshot stats = adapter.statsWithWorkers(QueueWorkers.LISTED_MAX);
+        ResultEncoder out = call.out().beginObject();
+        stats.metricsAndWorkers(adapter.now())
+                .forEach((name, value) -> out.name(name).any(value));
+        out.name("settings").any(stats.settings());
+        writeInternalFlag(out, adapter.queue);
+        out.endObject();
     }
 
     /** Like {@code queue.stats}, but nests the statistics in a {@code stats} object. */
     private void describe(CommandCall call) {
         adapter.readQueue(call);
-        QueueStatsSnapshot stats = adapter.stats();
+        QueueStatsSnapshot stats = adapter.statsWithWorkers(QueueWorkers.LISTED_MAX);
         ResultEncoder out = call.out().beginObject();
         writeName(out, "name", adapter.queue);
         writeInternalFlag(out, adapter.queue);
         out.name("settings").any(stats.settings());
-        out.name("stats").any(stats.metrics(adapter.now())).endObject();
+        out.name("stats").any(stats.metricsAndWorkers(adapter.now())).endObject();
     }
 
     /** Lists queue names. The limit defaults to the maximum page size. */

@@ -1,6 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.queue.Queue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -10,7 +11,8 @@ import io.synap.protocol.memory.NativeRange;
  * of its {@code ShardAccessor}.
  *
  * <p>Message sizes are unknown before delivery, so the batch is received in several steps. It can be shorter than
- * requested even though the queue has more messages.
+ * requested even though the queue has more messages. Under a delivery limit, it also leaves their shares to the other
+ * waiting consumers.
  */
 public final class QueueBatchReceiver {
     private static final int STEP_MESSAGES_MAX = 256;
@@ -49,11 +51,40 @@ public final class QueueBatchReceiver {
      *
      * @throws SynapException QUEUE_NOT_FOUND or another rejection
      */
-    public int receive(NativeRange queue, NativeRange consumer, int messagesMax, long leaseMillis, boolean noAck) {
+    public int receive(NativeRange queue, NativeRange consumer, int requested, long leaseMillis, boolean noAck) {
         messages.clear();
-        // A stored message can exceed the size limit after an overshoot, or after the limit was lowered.
-        long largestBytes = Math.max(messageBytesMax, messagesMax > 1 ? queueService.largestPayloadBytes(queue) : 0);
+        int messagesMax = requested;
+        long largestBytes = messageBytesMax;
+        if (requested > 1) {
+            try {
+                Queue locked = queueService.openQueue(queue);
+                if (locked != null) {
+                    // A stored message can exceed the size limit after an overshoot, or after the limit was lowered.
+                    largestBytes = Math.max(largestBytes, locked.largestPayloadBytes());
+                    messagesMax = locked.hasDeliveryLimit() ? fairShare(locked, requested, noAck) : requested;
+                }
+            } finally {
+                queueService.access().close();
+            }
+        }
         int stepMessagesMax = Math.clamp(4 * replyBytes / largestBytes, 1, STEP_MESSAGES_MAX);
+        return receiveInSteps(queue, consumer, messagesMax, stepMessagesMax, leaseMillis, noAck);
+    }
+
+    /** Divides what the limits allow among the waiting consumers, so that one batch does not leave the others idle. */
+    private int fairShare(Queue queue, int requested, boolean noAck) {
+        int waiters = queueService.access().waiters().queueWaiterCount(queue.name());
+        long allowance = queue.deliveryAllowance(queueService.access().now(), noAck);
+        return waiters <= 1 ? requested : Math.clamp(Math.ceilDiv(allowance, waiters), 1, requested);
+    }
+
+    private int receiveInSteps(
+            NativeRange queue,
+            NativeRange consumer,
+            int messagesMax,
+            int stepMessagesMax,
+            long leaseMillis,
+            boolean noAck) {
         while (true) {
             int step = Math.min(messagesMax - messages.count(), stepMessagesMax);
             OperationOutcome outcome;

@@ -21,9 +21,11 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.RedriveStartListener;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands that list, show and remove messages and dead letters, and that redrive dead letters. Confined to
+ * Handles the commands that list, show, promote and remove messages and dead letters, and that redrive dead letters. Confined to
  * one event loop.
  */
 final class QueueDeadLetterHandlers {
@@ -54,28 +56,41 @@ final class QueueDeadLetterHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(QueueDescriptors.DEAD, call -> list(call, /* dead= */ true))
-                .add(QueueDescriptors.MESSAGES, call -> list(call, /* dead= */ false))
+        registry.add(QueueDescriptors.DEAD, this::listDeadLetters)
+                .add(QueueDescriptors.MESSAGES, this::listMessages)
                 .add(QueueDescriptors.DEADGET, call -> show(call, /* onlyDead= */ true))
                 .add(QueueDescriptors.REDRIVE, this::redrive)
                 .add(QueueDescriptors.REDRIVESTATE, this::redriveState)
                 .add(QueueDescriptors.REDRIVESTOP, this::stopRedrive)
                 .add(QueueDescriptors.PEEK, call -> show(call, /* onlyDead= */ false))
                 .add(QueueDescriptors.REMOVE, this::remove)
+                .add(QueueDescriptors.PROMOTE, this::promote)
                 .add(QueueDescriptors.REMOVE_DEAD_ROUTE, this::removeDeadLetter);
     }
 
-    private void list(CommandCall call, boolean dead) {
+    private void listDeadLetters(CommandCall call) {
         adapter.readQueue(call);
+        list(
+                call,
+                QueueMessageState.DEAD,
+                DeadLetterPredicate.of(call.arguments(), adapter.queueService().access())::matches);
+    }
+
+    private void listMessages(CommandCall call) {
+        adapter.readQueue(call);
+        String text = call.arguments().textOrNull(QueueFields.STATE_FILTER);
+        QueueMessageState state = text == null ? null : QueueMessageJsonWriter.parseState(text);
+        list(call, state, message -> state == null || QueueMessageBlock.state(message) == state);
+    }
+
+    private void list(CommandCall call, @Nullable QueueMessageState state, LongPredicate filter) {
         RequestParameters arguments = call.arguments();
-        DeadLetterPredicate letterPredicate =
-                dead ? DeadLetterPredicate.of(arguments, adapter.queueService().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
         long cursor = ListPagination.position(arguments.textOrNull(CommonCommandFields.CURSOR));
         // Fails with QUEUE_NOT_FOUND before any part of the response is written.
         adapter.stats();
         QueueMessagePageWriter pageWriter = new QueueMessagePageWriter(
-                adapter, json, letterPredicate, cursor, limit, arguments.flag(QueueFields.PREVIEW));
+                adapter, json, state, filter, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
         call.defer(pageWriter);
     }
@@ -157,10 +172,32 @@ final class QueueDeadLetterHandlers {
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 
-    /** Removes messages in any state: one by {@code message_id}, several by {@code ids}. */
+    /**
+     * Removes messages in any state, or with {@code dead_ids} only dead letters. Those have a field of their own, so that
+     * an earlier version refuses the request. It would ignore a flag beside {@code ids}, and remove live messages.
+     */
     private void remove(CommandCall call) {
         adapter.readQueue(call);
-        adapter.queueService().beginRemove(adapter.queue, /* onlyDead= */ false);
+        JsonObjectReader fields = call.payload();
+        boolean onlyDead = fields.has(QueueFields.DEAD_IDS);
+        adapter.queueService().beginRemove(adapter.queue, onlyDead);
+        if (!onlyDead) {
+            executeOnIds(call);
+        } else if (fields.has(QueueFields.IDS) || fields.has(QueueFields.MESSAGE_ID)) {
+            throw JsonObjectReader.invalid("'dead_ids' excludes 'ids' and 'message_id'");
+        } else {
+            ackHandlers.settleAll(call, QueueFields.DEAD_IDS.name(), addId);
+        }
+    }
+
+    private void promote(CommandCall call) {
+        adapter.readQueue(call);
+        adapter.queueService().beginPromote(adapter.queue);
+        executeOnIds(call);
+    }
+
+    /** Executes the operation that was begun, on one message by {@code message_id} or on several by {@code ids}. */
+    private void executeOnIds(CommandCall call) {
         if (call.payload().has(QueueFields.IDS)) {
             ackHandlers.settleAll(call, "ids", addId);
         } else {

@@ -25,7 +25,6 @@ import static io.synap.server.core.command.DeliveryFields.RATE_PER_SECOND;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
 import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
-import static io.synap.server.core.command.DeliveryFields.RELEASE;
 import static io.synap.server.data.queue.QueueFields.COMPATIBLE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.CONSUMER_ID;
 import static io.synap.server.data.queue.QueueFields.DELAY_MS;
@@ -40,6 +39,7 @@ import static io.synap.server.data.queue.QueueFields.QUEUE_STATS;
 import static io.synap.server.data.queue.QueueFields.RECEIPT_ARGUMENTS;
 import static io.synap.server.data.queue.QueueFields.RECEIVED_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.RECEIVE_COUNT_MAX;
+import static io.synap.server.data.queue.QueueFields.RELEASE;
 import static io.synap.server.data.queue.QueueFields.REQUEUE;
 import static io.synap.server.data.queue.QueueFields.RESPONSE_PAYLOAD_FORMAT;
 import static io.synap.server.data.queue.QueueFields.SETTINGS;
@@ -103,7 +103,11 @@ public final class QueueDescriptors {
 
     static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
             .withSummary("Return the settings and statistics of a queue.")
-            .returns(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
+            .returns(
+                    NAME,
+                    SETTINGS,
+                    field("stats", QUEUE_STATS, "The statistics of the queue."),
+                    optional(INTERNAL, QueueFields.JOB_TYPE));
 
     static final CommandRoute LIST_WITH_STATS_ROUTE = CommandRoute.get("/api/v1/queues")
             .withSummary("List queues with their statistics in pages.")
@@ -253,7 +257,7 @@ public final class QueueDescriptors {
             .route(CommandRoute.post("/queue/{queue}").compatible());
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
-            .takes(optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
+            .takes(optional(QueueFields.STATE_FILTER, QueueFields.PREVIEW), CommonCommandFields.PAGING)
             .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)
             .route(CommandRoute.get("/api/v1/queues/{queue}/messages")
                     .withSummary("Lists messages without receiving them, the oldest first."));
@@ -261,7 +265,7 @@ public final class QueueDescriptors {
             .returns(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
-            .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL))
+            .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL, QueueFields.JOB_TYPE))
             .redis("QSTATS", 2, KeySpec.ONE)
             .route(DESCRIBE_ROUTE)
             .route(CommandRoute.get("/api/v1/queues/{queue}/stats").superseded())
@@ -328,11 +332,20 @@ public final class QueueDescriptors {
             .withRetrySafety(RetrySafety.FREELY)
             .route(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
-            .takes(optional(MESSAGE_ID, IDS))
+            .takes(optional(MESSAGE_ID, QueueFields.MESSAGE_IDS, QueueFields.DEAD_IDS))
             .returns(optional(SUCCESS, DeliveryFields.RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
             .withMetricLabel("purge")
             .route(REMOVE_DEAD_ROUTE);
+
+    static final CommandSpec PROMOTE = ON_QUEUE.write("queue.promote", "Makes delayed messages ready at once.")
+            .takes(optional(MESSAGE_ID, QueueFields.MESSAGE_IDS))
+            .returns(optional(SUCCESS, ITEM_RESULTS))
+            .redis("QPROMOTE", -3, KeySpec.ONE)
+            .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/promote")
+                    .withSummary("Make a delayed message ready at once.")
+                    .requestBody(FieldSchema.NONE)
+                    .returns(SUCCESS));
 
     private QueueDescriptors() {}
 }

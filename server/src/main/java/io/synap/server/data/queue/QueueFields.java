@@ -103,6 +103,16 @@ final class QueueFields {
             QueueSetting.DEAD_LETTER_RETENTION_MILLIS,
             "dead_letter_retention_ms",
             "How long a dead letter is kept; 0 for no limit.");
+    static final Field IN_FLIGHT_MAX = setting(
+            QueueSetting.IN_FLIGHT_MAX,
+            "in_flight_max",
+            "The maximum number of unacknowledged messages of all consumers together; 0 for no limit.");
+    static final Field RATE_MAX = setting(
+            QueueSetting.RATE_MAX,
+            "rate_max",
+            "The maximum number of deliveries to all consumers in any window of rate_period_ms; 0 for no limit.");
+    static final Field RATE_PERIOD_MS =
+            setting(QueueSetting.RATE_PERIOD_MILLIS, "rate_period_ms", "The period of rate_max; 1000 by default.");
     static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
     static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
     static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
@@ -113,6 +123,17 @@ final class QueueFields {
     static final Field PURGE_SCOPE =
             string("scope", "Which messages to remove; ready by default.").oneOf("ready", "all", "dead");
     static final Field IDS = array("ids", STRING, "The ids of the dead letters, instead of a filter.");
+    static final Field MESSAGE_IDS = IDS.about("The ids of several messages, instead of message_id.");
+    static final Field DEAD_IDS = array(
+            "dead_ids",
+            STRING,
+            "The ids of dead letters, instead of ids. A message in another state stays, and is reported as not found.");
+    static final Field STATE = string(
+                    "state", "The message state; waiting means blocked by an older message with the same ordering key.")
+            .oneOf("ready", "delayed", "waiting", "leased", "dead");
+    static final Field STATE_FILTER = STATE.about("List only the messages in this state; by default all but the dead.");
+    static final Field RELEASE = DeliveryFields.RELEASE.about(
+            "Return the message without using an attempt: at once, or postponed by delay_ms.");
     static final Field SUBSCRIPTION_PREFETCH = integer(
                     "prefetch", "The maximum number of unacknowledged messages of the subscription.")
             .range(1, 10_000);
@@ -136,8 +157,13 @@ final class QueueFields {
     private static final Field READY = integer("ready", "The number of messages that are ready for delivery.");
     private static final Field IN_FLIGHT = integer("in_flight", "The number of delivered, unacknowledged messages.");
     private static final Field OLDEST_READY_AGE_MS = integer(
-                    "oldest_ready_age_ms", "The age of the oldest message that can be received.")
+                    "oldest_ready_age_ms",
+                    "The longest time for which a message has been ready; a delay does not count.")
             .orNull();
+    private static final Field WORKERS_CONNECTED = integer(
+            "workers_connected",
+            "The number of subscriptions, and of other consumers that wait in a receive or hold a lease.");
+    static final Field JOB_TYPE = string("job_type", "The job type of a user to which the queue belongs.");
     private static final Field PUBLISHED_COUNT = counter("published");
     private static final Field ACKED_COUNT = counter("acked");
 
@@ -179,7 +205,10 @@ final class QueueFields {
             FAIRNESS_EVERY,
             DeliveryFields.DEAD_LETTERS_MAX,
             DEAD_LETTER_RETENTION_MS,
-            PAUSED);
+            PAUSED,
+            IN_FLIGHT_MAX,
+            RATE_MAX,
+            RATE_PERIOD_MS);
     static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
     static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
             optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE),
@@ -219,11 +248,7 @@ final class QueueFields {
             "StoredMessage",
             MESSAGE_ID,
             optional(
-                    string(
-                                    "state",
-                                    "The message state; waiting means blocked by an older message with the same"
-                                            + " ordering key.")
-                            .oneOf("ready", "delayed", "waiting", "leased", "dead"),
+                    STATE,
                     DeliveryFields.DEATH_REASON,
                     CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
@@ -234,6 +259,7 @@ final class QueueFields {
                     DeliveryFields.DELIVERY_COUNT,
                     integer("deliveries_total", "All deliveries, also those before a redrive."),
                     PUBLISHED_MS,
+                    integer("due_ms", "The time at which the delay of a delayed or waiting message ends."),
                     EXPIRES_AT_MS,
                     ORDERING_KEY,
                     integer("deaths", "The number of times the message was dead-lettered."),
@@ -251,6 +277,13 @@ final class QueueFields {
                     string("preview", "The first 200 bytes of the payload."),
                     string("preview_base64", "The preview as base64, if it is not UTF-8.")));
     static final Field LISTED_MESSAGES = array("data", LISTED_MESSAGE, "The messages, without payload and history.");
+    private static final FieldSchema WORKER = type(
+            "QueueWorker",
+            CONSUMER.about("The name of the consumer."),
+            IN_FLIGHT,
+            integer("connected_ms", "The time at which its subscription or wait began; null if it only holds leases.")
+                    .orNull(),
+            optional(SUBSCRIPTION_PREFETCH));
     static final FieldSchema QUEUE_STATS = type(
             "QueueStats",
             DEPTH,
@@ -276,7 +309,9 @@ final class QueueFields {
             counter("dead_letters_dropped"),
             counter("removed"),
             DeliveryFields.PURGED,
-            field("redrive", DeliveryFields.REDRIVE_STATE, "The progress of redrives."));
+            field("redrive", DeliveryFields.REDRIVE_STATE, "The progress of redrives."),
+            WORKERS_CONNECTED,
+            array("workers", WORKER, "The first " + QueueWorkers.LISTED_MAX + " connected workers."));
     static final FieldSchema QUEUE_SUMMARY = type(
             "QueueSummary",
             NAME,
@@ -289,8 +324,9 @@ final class QueueFields {
             OLDEST_READY_AGE_MS,
             PUBLISHED_COUNT,
             ACKED_COUNT,
+            WORKERS_CONNECTED,
             PAUSED,
-            optional(DeliveryFields.INTERNAL));
+            optional(DeliveryFields.INTERNAL, JOB_TYPE));
 
     private QueueFields() {}
 

@@ -28,7 +28,8 @@ final class QueueListWriter implements SlicedReplyWriter {
             "dead_letters",
             "oldest_ready_age_ms",
             "published",
-            "acked");
+            "acked",
+            "workers_connected");
 
     private final QueueServiceAdapter adapter;
     private final List<byte[]> names;
@@ -47,7 +48,7 @@ final class QueueListWriter implements SlicedReplyWriter {
         for (; nextIndex < end; nextIndex++) {
             adapter.queue.set(names.get(nextIndex));
             try {
-                describe(out, adapter.queue, adapter.stats(), adapter.now());
+                describe(out, adapter.queue, adapter.statsWithWorkers(/* listedMax= */ 0), adapter.now());
             } catch (SynapException e) {
                 // A queue that was deleted in the meantime is left out.
                 if (e.code() != ErrorCode.QUEUE_NOT_FOUND) {
@@ -73,7 +74,8 @@ final class QueueListWriter implements SlicedReplyWriter {
                     if (queue == null) {
                         return null;
                     }
-                    describe(out, name, QueueStatsSnapshot.of(queue), access.now());
+                    describe(
+                            out, name, QueueStatsSnapshot.withWorkers(queue, access, /* listedMax= */ 0), access.now());
                     return Bytes.EMPTY;
                 });
     }

@@ -5,6 +5,7 @@ import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
@@ -98,6 +99,10 @@ final class QueueMessageJsonWriter {
         out.name("delivery_count").number(QueueMessageBlock.deliveryCount(message));
         out.name("deliveries_total").number(QueueMessageBlock.deliveriesTotal(message));
         out.name("published_ms").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
+        long dueMillis = QueueMessageBlock.dueMillis(message, access.now());
+        if (dueMillis != 0) {
+            out.name("due_ms").number(access.toWall(dueMillis));
+        }
         writeCommonFields(out, message);
         DeathReason reason = QueueMessageBlock.deadLetterReason(message);
         if (reason != null) {
@@ -179,6 +184,15 @@ final class QueueMessageJsonWriter {
             }
         });
         out.endArray();
+    }
+
+    static QueueMessageState parseState(String text) {
+        for (QueueMessageState state : QueueMessageState.values()) {
+            if (state(state).equals(text)) {
+                return state;
+            }
+        }
+        throw JsonObjectReader.invalid("'state' must be ready, delayed, waiting, leased or dead");
     }
 
     private static String state(QueueMessageState state) {

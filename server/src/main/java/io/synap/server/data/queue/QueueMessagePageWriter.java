@@ -1,13 +1,15 @@
 package io.synap.server.data.queue;
 
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a page of messages, or of the dead letters that match a filter, in slices. Confined to one event loop.
+ * Writes a page of the messages or dead letters that match a filter, in slices. Confined to one event loop.
  *
  * <p>A page ends at its limit, at the last message, or after {@link #SCANNED_MAX} messages were scanned. A page can
  * therefore be short or even empty and still have a cursor.
@@ -18,7 +20,8 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
 
     private final QueueServiceAdapter adapter;
     private final QueueMessageJsonWriter json;
-    private final @Nullable DeadLetterPredicate deadLetterFilter;
+    private final @Nullable QueueMessageState state;
+    private final LongPredicate filter;
     private final NativeByteString queue;
     private final int limit;
     private final boolean previews;
@@ -26,17 +29,19 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
     private int scanned;
     private int written;
 
-    /** Without a filter, lists the messages that are not dead letters. */
+    /** The state selects the messages to scan, and the filter those to write. Null scans all but the dead letters. */
     QueueMessagePageWriter(
             QueueServiceAdapter adapter,
             QueueMessageJsonWriter json,
-            @Nullable DeadLetterPredicate deadLetterFilter,
+            @Nullable QueueMessageState state,
+            LongPredicate filter,
             long cursor,
             int limit,
             boolean previews) {
         this.adapter = adapter;
         this.json = json;
-        this.deadLetterFilter = deadLetterFilter;
+        this.state = state;
+        this.filter = filter;
         this.cursor = cursor;
         this.limit = limit;
         this.previews = previews;
@@ -48,11 +53,11 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
         QueueMessageCopyBuffer copyBuffer = adapter.receiver().messages();
         // Reads no more than the page can still take, so that the cursor does not skip a message.
         int count = Math.min(MESSAGES_PER_SLICE, limit - written);
-        cursor = deadLetterFilter == null
-                ? QueueMessagePager.messages(adapter.queueService(), queue, cursor, count, copyBuffer)
+        cursor = state != QueueMessageState.DEAD
+                ? QueueMessagePager.messages(adapter.queueService(), queue, state, cursor, count, copyBuffer)
                 : QueueMessagePager.deadLetters(adapter.queueService(), queue, cursor, count, copyBuffer);
         for (int i = 0; i < copyBuffer.count(); i++) {
-            if (deadLetterFilter == null || deadLetterFilter.matches(copyBuffer.message(i))) {
+            if (filter.test(copyBuffer.message(i))) {
                 out.beginObject();
                 json.writeSummary(out, copyBuffer.message(i));
                 if (previews) {

@@ -1,7 +1,9 @@
 package io.synap.server.data.queue;
 
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.memory.NativeRange;
 import java.util.function.LongBinaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a page of messages in steps, so that each step holds the shard's lock briefly. Stateless. */
 public final class QueueMessagePager {
@@ -25,11 +27,16 @@ public final class QueueMessagePager {
                 buffer);
     }
 
-    /** Like {@link #deadLetters}, but for the messages in all other states. */
+    /** Like {@link #deadLetters}, but for the other states. It may skip messages that do not have the wanted one. */
     public static long messages(
-            QueueService queueService, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
+            QueueService queueService,
+            NativeRange queue,
+            @Nullable QueueMessageState wanted,
+            long cursor,
+            int countMax,
+            QueueMessageCopyBuffer buffer) {
         return read(
-                (from, count) -> queueService.visitMessages(queue, from, (int) count, buffer.withPreviews()),
+                (from, count) -> queueService.visitMessages(queue, wanted, from, (int) count, buffer.withPreviews()),
                 cursor,
                 countMax,
                 buffer);

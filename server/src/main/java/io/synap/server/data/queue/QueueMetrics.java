@@ -61,7 +61,7 @@ public final class QueueMetrics implements MetricSource {
                 families,
                 sums,
                 "queue_oldest_message_age_seconds",
-                "Age of the oldest message that can be received; 0 without one.",
+                "The longest time for which a message has been ready; 0 if none is ready.",
                 sum -> sum.oldestMillis / 1000.0);
         families.gauge(
                 "queue_memory_bytes",

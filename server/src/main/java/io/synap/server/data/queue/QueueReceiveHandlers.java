@@ -10,6 +10,7 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.node.WaitingReceive;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
@@ -110,6 +111,10 @@ final class QueueReceiveHandlers {
     }
 
     private void receiveOrLongPoll(CommandCall call, Options options) {
+        if (options.waitMillis > 0 && adapter.queueService().mustAwaitTurn(adapter.queue)) {
+            longPoll(call, options, /* awaitsTurn= */ true);
+            return;
+        }
         int received = 0;
         boolean queueAbsent = false;
         try {
@@ -129,15 +134,28 @@ final class QueueReceiveHandlers {
             writeResult(call.out(), options);
             return;
         }
-        // Long poll. The names are copied, because the next command overwrites the adapter's buffers.
+        longPoll(call, options, /* awaitsTurn= */ false);
+    }
+
+    private void longPoll(CommandCall call, Options options, boolean awaitsTurn) {
+        // The names are copied, because the next command overwrites the adapter's buffers.
         NativeByteString queue = new NativeByteString().set(adapter.queue.toArray());
         NativeByteString consumer = new NativeByteString().set(adapter.consumer.toArray());
-        LongPollReply poll = (out, lastAttempt) -> {
-            boolean done = receiveAvailable(queue, consumer, options) > 0 || lastAttempt;
-            if (done) {
-                writeResult(out, options);
+        WaitingReceive receive = adapter.queueService().waitingReceive(consumer, awaitsTurn);
+        LongPollReply poll = new LongPollReply() {
+            @Override
+            public boolean write(ResultEncoder out, boolean isLastAttempt) {
+                boolean done = receiveAvailable(queue, consumer, options) > 0 || isLastAttempt;
+                if (done) {
+                    writeResult(out, options);
+                }
+                return done;
             }
-            return done;
+
+            @Override
+            public WaitingReceive receive() {
+                return receive;
+            }
         };
         call.poll(DataTypeStore.Kind.QUEUE, List.of(queue.toArray()), options.waitMillis, poll);
     }

@@ -6,6 +6,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -13,6 +14,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
@@ -23,8 +25,11 @@ import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.node.ConnectedConsumer;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.WaitingReceive;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -92,7 +97,9 @@ public final class QueueService {
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
-            writer.putByte(setting.code()).putLong(value);
+            if (!raisesFeatureLevelInVain(queue, setting, value)) {
+                writer.putByte(setting.code()).putLong(value);
+            }
         });
         if (mode != ConfigureMode.UPDATE && !exists(queue)) {
             RetainedHeapLimit.check();
@@ -101,6 +108,25 @@ public final class QueueService {
             }
         }
         return executeOperation(ShardAccessor.noSink());
+    }
+
+    /**
+     * Whether a change only repeats the default of a delivery limit, before the feature level of those. Clients send back
+     * all settings that they have read, which must also work during a rolling upgrade.
+     */
+    private boolean raisesFeatureLevelInVain(NativeRange name, QueueSetting setting, long value) {
+        if (!setting.isDeliveryLimit()
+                || value != setting.defaultValue()
+                || access.hasFeatureLevel(FeatureLevel.QUEUE_LIMITS)) {
+            return false;
+        }
+        // The stored level can lag behind the first use of a limit.
+        try {
+            Queue queue = openQueue(name);
+            return queue == null || queue.setting(setting) == value;
+        } finally {
+            access.close();
+        }
     }
 
     /** Pauses or resumes deliveries. */
@@ -222,8 +248,8 @@ public final class QueueService {
 
     /**
      * Delivers messages to the sink as {@link io.synap.engine.queue.QueueMessageBlock} addresses, under the shard's
-     * lock. The outcome's number is their count; 0 if the queue is empty or paused, or the consumer has reached its
-     * prefetch limit. Rejections: QUEUE_NOT_FOUND, LIMIT_REACHED if too many consumers have messages in flight.
+     * lock. The outcome's number is their count; 0 if the queue is empty or paused, or has reached a delivery limit or
+     * the consumer's prefetch limit. Rejections: QUEUE_NOT_FOUND, LIMIT_REACHED if too many consumers have messages in flight.
      *
      * @param leaseMillis 0 for the queue's setting
      * @param noAck whether delivery removes the messages
@@ -235,9 +261,7 @@ public final class QueueService {
             long leaseMillis,
             boolean noAck,
             OperationResultSink sink) {
-        QueueArgumentValidator.check(
-                consumer.length() > 0 && consumer.length() <= QueueLimits.CONSUMER_NAME_BYTES_MAX,
-                "a consumer name must have 1 to 256 bytes");
+        checkConsumerName(consumer);
         checkCount(messagesMax);
         QueueArgumentValidator.check(
                 leaseMillis >= 0 && leaseMillis <= QueueSetting.MILLIS_MAX, "the lease is out of range");
@@ -247,6 +271,35 @@ public final class QueueService {
                 .putLong(leaseMillis)
                 .putBytes(consumer.address(), consumer.length());
         return executeOperation(sink);
+    }
+
+    private static void checkConsumerName(NativeRange consumer) {
+        QueueArgumentValidator.check(
+                consumer.length() > 0 && consumer.length() <= QueueLimits.CONSUMER_NAME_BYTES_MAX,
+                "a consumer name must have 1 to 256 bytes");
+    }
+
+    /**
+     * Whether a receive that may wait must let the earlier waiters go first, because the queue has a delivery limit.
+     * Otherwise a worker that receives right after its ack would always keep the slot.
+     */
+    boolean mustAwaitTurn(NativeRange name) {
+        if (access.waiters().waiterCount(HashSlots.shardOf(name.address(), name.length())) == 0) {
+            return false;
+        }
+        try {
+            Queue queue = openQueue(name);
+            return queue != null && queue.hasDeliveryLimit() && access.waiters().queueWaiterCount(queue.name()) > 0;
+        } finally {
+            access.close();
+        }
+    }
+
+    /** Describes a receive that begins to wait. */
+    WaitingReceive waitingReceive(NativeRange consumer, boolean awaitsTurn) {
+        checkConsumerName(consumer);
+        return new WaitingReceive(
+                new ConnectedConsumer(Bytes.of(consumer.toArray()), access.now(), /* prefetch= */ 0), awaitsTurn);
     }
 
     /**
@@ -296,6 +349,18 @@ public final class QueueService {
         putError(error);
     }
 
+    /**
+     * Begins a nack that returns deliveries without using an attempt, and delays their messages; {@link #addDelivery} and
+     * {@link #executeBatch} follow.
+     */
+    public void beginPostpone(NativeRange queue, long delayMillis) {
+        QueueArgumentValidator.check(
+                delayMillis >= 0 && delayMillis <= QueueSetting.MILLIS_MAX, "the delay is out of range");
+        begin(OperationType.QUEUE_NACK, queue);
+        writer.putLong(delayMillis == 0 ? QueueOperationCodec.RELEASE : delayMillis | QueueOperationCodec.POSTPONES);
+        putError(null);
+    }
+
     /** Begins a reject operation, which dead-letters deliveries; {@link #addDelivery} and {@link #executeBatch} follow. */
     public void beginReject(NativeRange queue, @Nullable NativeRange error) {
         begin(OperationType.QUEUE_REJECT, queue);
@@ -327,7 +392,7 @@ public final class QueueService {
     }
 
     /**
-     * Executes the ack, nack, reject, extend, redrive or remove that was begun, and updates the tracking of
+     * Executes the ack, nack, reject, extend, redrive, promote or remove that was begun, and updates the tracking of
      * unacknowledged deliveries. Item errors: MESSAGE_NOT_FOUND, LEASE_LOST.
      */
     public OperationOutcome executeBatch() {
@@ -359,6 +424,12 @@ public final class QueueService {
     public void beginRedrive(NativeRange queue) {
         begin(OperationType.QUEUE_REDRIVE, queue);
         idFlags = QueueOperationCodec.WITHOUT_TTL;
+    }
+
+    /** Begins an operation that ends the delays of messages; {@link #addId} and {@link #executeBatch} follow. */
+    public void beginPromote(NativeRange queue) {
+        begin(OperationType.QUEUE_REDRIVE, queue);
+        idFlags = QueueOperationCodec.PROMOTES;
     }
 
     /**
@@ -437,23 +508,15 @@ public final class QueueService {
         }
     }
 
-    /**
-     * Returns the size that the queue has recorded for its largest payload ({@link Queue#largestPayloadBytes}), or 0 if
-     * the queue does not exist.
-     */
-    int largestPayloadBytes(NativeRange name) {
-        try {
-            Queue queue = access.open(name.address(), name.length()).queues().find(name.address(), name.length());
-            return queue == null ? 0 : queue.largestPayloadBytes();
-        } finally {
-            access.close();
-        }
+    /** Locks the shard of a queue, and returns the queue or null. {@link ShardAccessor#close} must follow. */
+    @Nullable
+    Queue openQueue(NativeRange name) {
+        return access.open(name.address(), name.length()).queues().find(name.address(), name.length());
     }
 
     public boolean exists(NativeRange queue) {
-        Shard lockedShard = access.open(queue.address(), queue.length());
         try {
-            return lockedShard.queues().find(queue.address(), queue.length()) != null;
+            return openQueue(queue) != null;
         } finally {
             access.close();
         }
@@ -500,11 +563,12 @@ public final class QueueService {
         return nextCursor[0];
     }
 
-    /** Like {@link #visitDeadLetters}, but for the messages in all other states. */
-    public long visitMessages(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
+    /** Like {@link #visitDeadLetters}, but for the other states; see {@link Queue#scanMessages}. */
+    public long visitMessages(
+            NativeRange name, @Nullable QueueMessageState wanted, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
         long[] nextCursor = new long[1];
-        withLockedQueue(name, queue -> nextCursor[0] = queue.scanMessages(cursor, countMax, sink));
+        withLockedQueue(name, queue -> nextCursor[0] = queue.scanMessages(wanted, cursor, countMax, sink));
         return nextCursor[0];
     }
 

@@ -85,6 +85,10 @@ final class QueueServiceAdapter {
         return maxDeliveries;
     }
 
+    QueueStatsSnapshot statsWithWorkers(int listedMax) {
+        return QueueStatsSnapshot.withWorkers(queueService, queue, listedMax);
+    }
+
     QueueStatsSnapshot stats() {
         return QueueStatsSnapshot.of(queueService, queue);
     }

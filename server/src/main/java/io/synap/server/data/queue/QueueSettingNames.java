@@ -33,6 +33,9 @@ public final class QueueSettingNames {
             case DEAD_LETTERS_MAX -> DeliveryFields.DEAD_LETTERS_MAX.name();
             case DEAD_LETTER_RETENTION_MILLIS -> QueueFields.DEAD_LETTER_RETENTION_MS.name();
             case PAUSED -> QueueFields.PAUSED.name();
+            case IN_FLIGHT_MAX -> QueueFields.IN_FLIGHT_MAX.name();
+            case RATE_MAX -> QueueFields.RATE_MAX.name();
+            case RATE_PERIOD_MILLIS -> QueueFields.RATE_PERIOD_MS.name();
         };
     }
 

@@ -7,6 +7,7 @@ import io.synap.engine.queue.RedriveStatus;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.QueueSetting;
+import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -30,7 +31,10 @@ public final class QueueStatsSnapshot {
     private final int consumers;
     private final RedriveStatus redrive;
 
-    private QueueStatsSnapshot(Queue queue) {
+    private final QueueWorkers workers;
+
+    private QueueStatsSnapshot(Queue queue, QueueWorkers workers) {
+        this.workers = workers;
         name = queue.name();
         for (QueueSetting setting : QueueSetting.values()) {
             settings[index(setting)] = queue.setting(setting);
@@ -51,14 +55,30 @@ public final class QueueStatsSnapshot {
     }
 
     /**
-     * Reads a queue.
+     * Reads a queue without its workers.
      *
      * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
      */
     public static QueueStatsSnapshot of(QueueService queueService, NativeRange name) {
         List<QueueStatsSnapshot> result = new ArrayList<>(1);
-        queueService.withLockedQueue(name, queue -> result.add(new QueueStatsSnapshot(queue)));
+        queueService.withLockedQueue(name, queue -> result.add(of(queue)));
         return result.getFirst();
+    }
+
+    /**
+     * Reads a queue, counts its workers, and lists up to this many of them.
+     *
+     * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
+     */
+    static QueueStatsSnapshot withWorkers(QueueService queueService, NativeRange name, int listedMax) {
+        List<QueueStatsSnapshot> result = new ArrayList<>(1);
+        queueService.withLockedQueue(name, queue -> result.add(withWorkers(queue, queueService.access(), listedMax)));
+        return result.getFirst();
+    }
+
+    /** Like {@link #withWorkers(QueueService, NativeRange, int)}, for a queue whose shard the caller has locked. */
+    static QueueStatsSnapshot withWorkers(Queue queue, ShardAccessor access, int listedMax) {
+        return new QueueStatsSnapshot(queue, QueueWorkers.of(queue, access, listedMax));
     }
 
     /**
@@ -72,9 +92,9 @@ public final class QueueStatsSnapshot {
         return value[0];
     }
 
-    /** Reads a queue whose shard the caller has locked. */
+    /** Reads a queue whose shard the caller has locked, without its workers. */
     public static QueueStatsSnapshot of(Queue queue) {
-        return new QueueStatsSnapshot(queue);
+        return new QueueStatsSnapshot(queue, new QueueWorkers(0, List.of()));
     }
 
     // The ordinals are never persisted, so the constants may be reordered.
@@ -119,7 +139,7 @@ public final class QueueStatsSnapshot {
         return consumers;
     }
 
-    /** Age of the oldest ready message; 0 if there is none. */
+    /** The longest time for which a message has been ready; 0 if none is ready. */
     public long oldestReadyAgeMillis(long now) {
         return oldestReadyMillis == 0 ? 0 : Math.max(0, now - oldestReadyMillis);
     }
@@ -140,8 +160,15 @@ public final class QueueStatsSnapshot {
         return fields;
     }
 
-    /** Returns the statistics by their JSON names: gauges first, then counters. */
-    public Map<String, Object> metrics(long now) {
+    /** Like {@link #metrics}, with the list of workers. */
+    Map<String, Object> metricsAndWorkers(long now) {
+        Map<String, Object> fields = metrics(now);
+        fields.put("workers", workers.listed());
+        return fields;
+    }
+
+    /** Returns the statistics of a snapshot {@link #withWorkers} by their JSON names: gauges first, then counters. */
+    Map<String, Object> metrics(long now) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("depth", depth());
         fields.put("consumers", (long) consumers);
@@ -157,6 +184,7 @@ public final class QueueStatsSnapshot {
             fields.put(nameOf(counter), counters[index(counter)]);
         }
         fields.put("redrive", redrive());
+        fields.put("workers_connected", workers.count());
         return fields;
     }
 

@@ -17,6 +17,7 @@ import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.core.node.ConnectedConsumer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.UnackedDeliveryTracker;
@@ -101,7 +102,13 @@ final class QueueSubscription implements SubscriptionHandle {
         this.sink = sink;
         queue = options.queue.toArray();
         shard = HashSlots.shardOf(queue);
-        unacknowledged = access().deliveries().open(queue, sink.loop(), this::resume, this::scheduleLeaseCheck);
+        unacknowledged = access().deliveries()
+                .open(
+                        queue,
+                        new ConnectedConsumer(options.consumer, access().now(), options.prefetch),
+                        sink.loop(),
+                        this::resume,
+                        this::scheduleLeaseCheck);
         // A subscription that is not waiting for messages must also learn that its shard has moved.
         // Its messages stay leased, so the client can still acknowledge them.
         migrationWatch = access().groups()
@@ -149,13 +156,15 @@ final class QueueSubscription implements SubscriptionHandle {
             return;
         }
         try {
-            if (!source.queueExists(options)) {
-                throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
-            }
+            boolean takesTurns = source.hasDeliveryLimit(options);
             BlockedClientRegistry.Waiter waiter =
                     access().waiters().add(DataTypeStore.Kind.QUEUE, List.of(queue), sink.loop(), this::receiveAndSend);
             queuedWaiter = waiter;
-            waiter.requeue();
+            if (takesTurns) {
+                waiter.awaitTurn();
+            } else {
+                waiter.requeue();
+            }
         } catch (ShardBusyException e) {
             e.whenFree(sink.loop(), this::resume);
         } catch (SynapException e) {

@@ -89,10 +89,19 @@ final class QueueSubscriptionSource {
         return ackHandlers;
     }
 
-    /** Refreshes the accessor's clock, loads the queue name into the adapter, and returns whether the queue exists. */
-    boolean queueExists(QueueSubscription.Options options) {
+    /**
+     * Refreshes the accessor's clock, loads the queue name into the adapter, and returns whether the queue has a limit
+     * across consumers.
+     *
+     * @throws SynapException QUEUE_NOT_FOUND
+     */
+    boolean hasDeliveryLimit(QueueSubscription.Options options) {
         adapter.queueService().access().refreshClockAndBudget();
-        return adapter.queueService().exists(adapter.queue.set(options.queue().toArray()));
+        boolean[] hasLimit = {false};
+        adapter.queueService()
+                .withLockedQueue(
+                        adapter.queue.set(options.queue().toArray()), queue -> hasLimit[0] = queue.hasDeliveryLimit());
+        return hasLimit[0];
     }
 
     /**

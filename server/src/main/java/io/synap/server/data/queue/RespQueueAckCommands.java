@@ -18,12 +18,13 @@ final class RespQueueAckCommands {
     private final QueueService queueService;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
-    // The index of the first argument after the receipts. {@link #parse} sets this field and the next two.
+    // The index of the first argument after the receipts. {@link #parse} sets this field and the next three.
     private int receiptsEnd;
 
     /** The redelivery delay, or a special value such as {@link QueueOperationCodec#BACKOFF}. */
     private long delayMillis;
 
+    private boolean postpones;
     private @Nullable NativeRange error;
 
     RespQueueAckCommands(QueueService queueService) {
@@ -51,7 +52,11 @@ final class RespQueueAckCommands {
             return;
         }
         parse(call, /* isNack= */ true);
-        queueService.beginNack(call.checkedName(1), delayMillis, error);
+        if (postpones) {
+            queueService.beginPostpone(call.checkedName(1), delayMillis);
+        } else {
+            queueService.beginNack(call.checkedName(1), delayMillis, error);
+        }
         settle(call, 2, receiptsEnd);
     }
 
@@ -69,6 +74,7 @@ final class RespQueueAckCommands {
     /** Finds the end of the receipts and reads the options after them. */
     private void parse(RespCommandContext call, boolean isNack) {
         delayMillis = 0;
+        postpones = false;
         error = null;
         receiptsEnd = 2;
         while (receiptsEnd < call.count() && call.beginsWithDigit(receiptsEnd)) {
@@ -90,6 +96,9 @@ final class RespQueueAckCommands {
                 if (delayMillis < 0) {
                     throw RespCommandContext.error("DELAY is negative");
                 }
+            } else if (isNack && call.is(i, "POSTPONE") && i == receiptsEnd && i + 2 == call.count()) {
+                postpones = true;
+                delayMillis = call.integer(++i);
             } else if (call.is(i, "ERROR") && hasValue) {
                 error = call.argument(++i);
             } else {

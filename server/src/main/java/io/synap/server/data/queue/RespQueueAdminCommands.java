@@ -82,7 +82,8 @@ final class RespQueueAdminCommands {
     }
 
     private void stats(RespCommandContext call) {
-        QueueStatsSnapshot snapshot = snapshot(call);
+        QueueStatsSnapshot snapshot =
+                QueueStatsSnapshot.withWorkers(queueService, call.checkedName(1), /* listedMax= */ 0);
         Map<String, Object> fields =
                 new LinkedHashMap<>(snapshot.metrics(call.access().now()));
         fields.putAll(snapshot.settings());

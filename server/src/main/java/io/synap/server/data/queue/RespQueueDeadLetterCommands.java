@@ -15,7 +15,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RESP commands that list, show, redrive and remove dead letters. A {@code long deadLetter} is the native address
+ * The RESP commands that list, show, redrive and remove dead letters, and that promote messages. A {@code long deadLetter} is the native address
  * of a copied {@link QueueMessageBlock}. Confined to one event loop.
  */
 final class RespQueueDeadLetterCommands {
@@ -42,6 +42,7 @@ final class RespQueueDeadLetterCommands {
         table.add(QueueDescriptors.DEADGET, this::get);
         table.add(QueueDescriptors.REDRIVE, this::redrive);
         table.add(QueueDescriptors.REMOVE, this::remove);
+        table.add(QueueDescriptors.PROMOTE, this::promote);
     }
 
     private void list(RespCommandContext call) {
@@ -134,7 +135,14 @@ final class RespQueueDeadLetterCommands {
     }
 
     private void remove(RespCommandContext call) {
-        queueService.beginRemove(call.checkedName(1), /* onlyDead= */ false);
+        boolean onlyDead = call.count() > 3 && call.is(2, "DEAD");
+        queueService.beginRemove(call.checkedName(1), onlyDead);
+        addMessages(call, onlyDead ? 3 : 2);
+        RespQueueAckCommands.reply(call, queueService.executeBatch());
+    }
+
+    private void promote(RespCommandContext call) {
+        queueService.beginPromote(call.checkedName(1));
         addMessages(call, 2);
         RespQueueAckCommands.reply(call, queueService.executeBatch());
     }

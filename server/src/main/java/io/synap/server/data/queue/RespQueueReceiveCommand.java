@@ -1,6 +1,5 @@
 package io.synap.server.data.queue;
 
-import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.error.ErrorCode;
@@ -13,7 +12,6 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import java.util.List;
 
 /**
  * Commands that receive messages. Confined to one event loop.
@@ -93,6 +91,10 @@ final class RespQueueReceiveCommand {
 
     private void receive(RespCommandContext call) {
         parseOptions(call);
+        if (waitMillis > 0 && !call.hasProgress() && receiver.queueService().mustAwaitTurn(call.checkedName(1))) {
+            block(call, /* awaitsTurn= */ true);
+            return;
+        }
         boolean replied = messagesMax > STEP_MESSAGES ? receiveInSlices(call) : receiveInOneStep(call);
         // A postponed command has used up its time slice, and runs again later.
         if (replied || call.isPostponed()) {
@@ -102,11 +104,17 @@ final class RespQueueReceiveCommand {
             call.recordMiss();
             call.reply().nullArray();
         } else {
-            BlockedReceive attempt =
-                    new BlockedReceive(call, Math.min(messagesMax, BLOCKED_RECEIVE_MESSAGES_MAX), leaseMillis, noAck);
-            List<byte[]> names = List.of(call.arguments().bytes(1));
-            BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, attempt);
+            block(call, /* awaitsTurn= */ false);
         }
+    }
+
+    private void block(RespCommandContext call, boolean awaitsTurn) {
+        BlockingCommand.awaitQueue(
+                call,
+                call.arguments().bytes(1),
+                waitMillis,
+                receiver.queueService().waitingReceive(call.argument(2), awaitsTurn),
+                new BlockedReceive(call, Math.min(messagesMax, BLOCKED_RECEIVE_MESSAGES_MAX), leaseMillis, noAck));
     }
 
     private int receiveUpTo(RespCommandContext call, int countMax) {

@@ -7,6 +7,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.WaitingReceive;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
@@ -98,18 +99,34 @@ public final class BlockingCommand {
      */
     public static void await(
             RespCommandContext call, DataTypeStore.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
-        if (attempt.tryReply(call.reply(), /* timedOut= */ false)) {
-            return;
+        if (!attempt.tryReply(call.reply(), /* timedOut= */ false)) {
+            block(call, kind, names, timeoutMillis, null, attempt);
         }
+    }
+
+    /** Like {@link #await}, for a receive that has found no message, or that awaits its turn. */
+    public static void awaitQueue(
+            RespCommandContext call, byte[] queue, long timeoutMillis, WaitingReceive receive, Attempt attempt) {
+        block(call, DataTypeStore.Kind.QUEUE, List.of(queue), timeoutMillis, receive, attempt);
+    }
+
+    private static void block(
+            RespCommandContext call,
+            DataTypeStore.Kind kind,
+            List<byte[]> names,
+            long timeoutMillis,
+            @Nullable WaitingReceive receive,
+            Attempt attempt) {
         // As in Redis, a command in a transaction or script does not block, and replies as if it had timed out.
         if (!call.hasConnection() || call.isAtomic()) {
             replyOnTimeout(attempt, call.reply());
             return;
         }
         BlockingCommand blocking = new BlockingCommand(call, kind, /* isSortedSet= */ false, names, attempt);
+        boolean awaitsTurn = receive != null && blocking.waiter.beginReceive(receive);
         // A message may have arrived before the waiter was added.
         try {
-            if (attempt.tryReply(call.reply(), /* timedOut= */ false)) {
+            if (!awaitsTurn && attempt.tryReply(call.reply(), /* timedOut= */ false)) {
                 blocking.waiter.cancel();
                 return;
             }

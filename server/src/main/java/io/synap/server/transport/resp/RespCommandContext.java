@@ -346,7 +346,7 @@ public final class RespCommandContext {
         return current;
     }
 
-    boolean hasProgress() {
+    public boolean hasProgress() {
         return progress != null;
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.value.NativeByteString;
 import java.util.Objects;
 import org.junit.jupiter.api.RepeatedTest;
@@ -10,13 +11,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 final class UnackedDeliveryTrackerTest {
+    private static final ConnectedConsumer CONSUMER = new ConnectedConsumer(Bytes.utf8("c"), 0, 10);
+
     /** If each removal checked the other messages, this would take many minutes. */
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void removingADeliveryDoesNotScanTheOtherDeliveries() {
         int messages = 300_000;
         UnackedDeliveryTracker.Holder holder =
-                new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+                new UnackedDeliveryTracker().open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= messages; id++) {
             holder.add(id, 1);
         }
@@ -30,7 +33,7 @@ final class UnackedDeliveryTrackerTest {
     @Test
     void closeReturnsUnackedDeliveriesInIdOrder() {
         UnackedDeliveryTracker.Holder holder =
-                new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+                new UnackedDeliveryTracker().open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= 1_000; id++) {
             holder.add(id, 1);
         }
@@ -45,8 +48,8 @@ final class UnackedDeliveryTrackerTest {
     void closeDuringRedeliveryLeaksNoSlotOfTheNextSubscription() throws InterruptedException {
         int messages = 50_000;
         UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
-        UnackedDeliveryTracker.Holder closing = tracker.open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
-        UnackedDeliveryTracker.Holder next = tracker.open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder closing = tracker.open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder next = tracker.open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= messages; id++) {
             closing.add(id, 1);
         }
@@ -65,8 +68,8 @@ final class UnackedDeliveryTrackerTest {
     void redeliveredMessageStaysUnackedWhenNackOfItsFirstDeliveryIsProcessedLate() {
         UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
         NativeByteString name = new NativeByteString().set("q");
-        UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
-        UnackedDeliveryTracker.Holder second = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), CONSUMER, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder second = tracker.open(name.toArray(), CONSUMER, Runnable::run, () -> {}, _ -> {});
         first.add(1, 1);
         first.add(2, 1);
 

@@ -56,6 +56,24 @@ class QueueTranscriptTest {
     }
 
     @Test
+    void limitsPostponingPromotingAndRemovingOnlyDeadLetters() throws IOException {
+        talk("""
+            QCREATE q INFLIGHTMAX 1 RATEMAX 2 RATEPERIOD 86400000 MAXDELIVERIES 1 -> +OK|
+            QMPUBLISH q COUNT 2 a b           -> *2|$1|1|$1|2|
+            QRECEIVE q c COUNT 2              -> *1|*6|$3|1-1|$1|a|:1|:4|:#|*0|
+            QRECEIVE q d NOACK                -> *-1|
+            QNACK q 1-1 POSTPONE 5 BACKOFF    -> -ERR syntax error|
+            QNACK q 1-1 POSTPONE 900000       -> :1|
+            QPROMOTE q 1 2                    -> *2|:1|-MESSAGENOTFOUND no such message|
+            QRECEIVE q c COUNT 2              -> *1|*6|$3|1-2|$1|a|:1|:4|:#|*0|
+            QREJECT q 1-2                     -> :1|
+            QRECEIVE q c                      -> *-1|
+            QREMOVE q DEAD 1 2                -> *2|:1|-MESSAGENOTFOUND no such message|
+            QLEN q                            -> :1|
+            """);
+    }
+
+    @Test
     void messagesAreReceivedInPriorityOrderAndStayQueuedUntilAcknowledged() throws IOException {
         talk("""
             QCREATE jobs                      -> +OK|

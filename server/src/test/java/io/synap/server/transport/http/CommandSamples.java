@@ -101,6 +101,10 @@ public final class CommandSamples {
         queue.redrive {'queue':'q'}
         queue.peek {'queue':'q','message_id':'1'}
         queue.remove {'queue':'q','message_id':'2'}
+        queue.remove {'queue':'q','dead_ids':['1']}
+        queue.publish {'queue':'q','payload':'later','delay_ms':600000}
+        queue.messages {'queue':'q','state':'delayed'}
+        queue.promote {'queue':'q','message_id':'4'}
         queue.pause {'queue':'q'}
         queue.resume {'queue':'q'}
         queue.stats {'queue':'q'}

@@ -156,9 +156,9 @@ final class QueueRestTest {
         assertThat(ask("GET /api/v1/queues?limit=2", ""))
                 .isEqualTo(
                         "200 {'data':[{'name':'one','depth':0,'consumers':0,'ready':0,'delayed':0,'in_flight':0,"
-                            + "'dead_letters':0,'oldest_ready_age_ms':0,'published':0,'acked':0,'paused':false},{'name':'two','depth':0,"
+                            + "'dead_letters':0,'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false},{'name':'two','depth':0,"
                             + "'consumers':0,'ready':0,'delayed':0,'in_flight':0,'dead_letters':0,"
-                            + "'oldest_ready_age_ms':0,'published':0,'acked':0,'paused':false}],'metadata':{'limit':2,'cursor':'dHdv'}}");
+                            + "'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false}],'metadata':{'limit':2,'cursor':'dHdv'}}");
         assertThat(ask("GET /api/v1/queues?limit=2&cursor=dHdv", "")).contains("[{'name':'zero and',");
         talk("""
             PATCH /api/v1/queues/three {}                         -> 404 QUEUE_NOT_FOUND

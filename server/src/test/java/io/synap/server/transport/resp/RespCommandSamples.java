@@ -44,7 +44,7 @@ public final class RespCommandSamples {
         return samples;
     }
 
-    /** Returns the values of the placeholders in the samples. The queue gets a dead letter, a message in flight and a ready one. */
+    /** Returns the values of the placeholders in the samples. The queue gets a dead letter, a message in flight, a ready and a delayed one. */
     public static Map<String, String> restoreData(RawRespConnection admin) throws IOException {
         Map<String, String> placeholders = new HashMap<>();
         admin.send(DATA);
@@ -61,6 +61,8 @@ public final class RespCommandSamples {
                         .replace(":", ""));
         admin.call("QREJECT", "k:queue", receipt(admin));
         placeholders.put("RECEIPT", receipt(admin));
+        String delayed = admin.call("QPUBLISH", "k:queue", "secret", "DELAY", "900000");
+        placeholders.put("DELAYED_ID", delayed.lines().toList().get(1));
         String dump = admin.call("DUMP", "k:string");
         placeholders.put("PAYLOAD", dump.substring(dump.indexOf('\n') + 1, dump.length() - 2));
         return placeholders;
