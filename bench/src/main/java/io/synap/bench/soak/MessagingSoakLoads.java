@@ -114,7 +114,7 @@ final class MessagingSoakLoads {
                         .toList();
         ids.forEach(id -> verifier.onDelivery(letters.get(queue, id).payload()));
         if (!ids.isEmpty()) {
-            letters.remove(queue, ids);
+            letters.discard(queue, ids);
         }
     }
 

@@ -36,6 +36,17 @@ public final class BlockingDeadLetters<T> {
         return Caller.await(letters.stopRedrive(queue));
     }
 
+    public Settlement discard(String queue, Collection<Long> messageIds) {
+        return Caller.await(letters.discard(queue, messageIds));
+    }
+
+    /**
+     * Removes messages by their ids, whether they are dead letters or not.
+     *
+     * @deprecated It also removes a message that was redriven meanwhile. Use {@link #discard}, or
+     *     {@link BlockingQueues#remove} for messages in any state.
+     */
+    @Deprecated
     public Settlement remove(String queue, Collection<Long> messageIds) {
         return Caller.await(letters.remove(queue, messageIds));
     }

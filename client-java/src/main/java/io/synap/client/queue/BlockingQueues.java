@@ -70,6 +70,18 @@ public final class BlockingQueues<T> {
         return Caller.await(queues.messages(queue, limit, cursor));
     }
 
+    public MessagePage messages(String queue, StoredMessage.State state, int limit, Optional<String> cursor) {
+        return Caller.await(queues.messages(queue, state, limit, cursor));
+    }
+
+    public Settlement promote(String queue, Collection<Long> messageIds) {
+        return Caller.await(queues.promote(queue, messageIds));
+    }
+
+    public Settlement remove(String queue, Collection<Long> messageIds) {
+        return Caller.await(queues.remove(queue, messageIds));
+    }
+
     public MessageDetail<T> peek(String queue, long messageId) {
         return Caller.await(queues.peek(queue, messageId));
     }
@@ -131,6 +143,10 @@ public final class BlockingQueues<T> {
 
     public Settlement nackAll(String queue, Collection<String> receipts, Nack how) {
         return Caller.await(queues.nackAll(queue, receipts, how));
+    }
+
+    public void postpone(Delivery<T> delivery, Duration delay) {
+        Caller.await(queues.postpone(delivery, delay));
     }
 
     public void reject(Delivery<T> delivery, String error) {

@@ -6,6 +6,7 @@ import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.WireValue;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -29,7 +30,7 @@ public final class DeadLetters<T> {
     private static final Command REDRIVE = Command.once("queue.redrive");
     private static final Command REDRIVE_STATE = Command.repeatable("queue.redrivestate");
     private static final Command REDRIVE_STOP = Command.idempotent("queue.redrivestop");
-    private static final Command REMOVE = Command.once("queue.remove");
+    static final Command REMOVE = Command.once("queue.remove");
     private static final Command PURGE = Command.once("queue.purge");
 
     private final Caller caller;
@@ -101,7 +102,23 @@ public final class DeadLetters<T> {
         return caller.call(REDRIVE_STOP, queueArguments(queue), QueueResponseDecoder.flag("stopped"));
     }
 
-    /** Removes messages by their ids, whether they are dead letters or not. */
+    /**
+     * Removes dead letters by their ids. A message that is not a dead letter, for example because it was redriven
+     * meanwhile, stays, and the result lists it with MESSAGE_NOT_FOUND. A server of version 1.1 or earlier removes nothing, and
+     * fails with INVALID_ARGUMENT.
+     */
+    public CompletionStage<Settlement> discard(String queue, Collection<Long> messageIds) {
+        return caller.call(
+                REMOVE, queueArguments(queue).texts("dead_ids", idTexts(messageIds)), QueueResponseDecoder.SETTLEMENT);
+    }
+
+    /**
+     * Removes messages by their ids, whether they are dead letters or not.
+     *
+     * @deprecated It also removes a message that was redriven meanwhile. Use {@link #discard}, or {@link Queues#remove}
+     *     for messages in any state.
+     */
+    @Deprecated
     public CompletionStage<Settlement> remove(String queue, Collection<Long> messageIds) {
         return caller.call(REMOVE, queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
@@ -118,11 +135,14 @@ public final class DeadLetters<T> {
         return Arguments.none().text("queue", ClientQueueArgumentChecks.requireNonEmpty("queue", queue));
     }
 
-    private static Arguments queueArguments(String queue, Collection<Long> messageIds) {
+    static Arguments queueArguments(String queue, Collection<Long> messageIds) {
+        return queueArguments(queue).texts("ids", idTexts(messageIds));
+    }
+
+    private static List<String> idTexts(Collection<Long> messageIds) {
         if (messageIds.isEmpty()) {
             throw new IllegalArgumentException("the list of message ids is empty");
         }
-        return queueArguments(queue)
-                .texts("ids", messageIds.stream().map(Object::toString).toList());
+        return messageIds.stream().map(Object::toString).toList();
     }
 }

@@ -7,19 +7,21 @@ import java.util.Objects;
 
 /** The options of a nack. Immutable. */
 public final class Nack {
-    private static final Nack NOW = new Nack(0, "");
     private static final long DELAY_QUEUE_BACKOFF = -1;
-    private static final long DELAY_RELEASE = -2;
-    private static final Nack BACKOFF = new Nack(DELAY_QUEUE_BACKOFF, "");
-    private static final Nack RELEASE = new Nack(DELAY_RELEASE, "");
 
-    /** The redelivery delay, or a negative sentinel for the queue's backoff or for a release. */
+    private static final Nack NOW = new Nack(0, /* releases= */ false, "");
+    private static final Nack BACKOFF = new Nack(DELAY_QUEUE_BACKOFF, /* releases= */ false, "");
+    private static final Nack RELEASE = new Nack(0, /* releases= */ true, "");
+
+    /** The redelivery delay, or a negative sentinel for the queue's backoff. */
     private final long delayMillis;
 
+    private final boolean releases;
     private final String error;
 
-    private Nack(long delayMillis, String error) {
+    private Nack(long delayMillis, boolean releases, String error) {
         this.delayMillis = delayMillis;
+        this.releases = releases;
         this.error = error;
     }
 
@@ -30,7 +32,7 @@ public final class Nack {
 
     /** The message can be received again after this delay. */
     public static Nack after(Duration delay) {
-        return new Nack(ClientQueueArgumentChecks.notNegative("delay", delay), "");
+        return new Nack(ClientQueueArgumentChecks.notNegative("delay", delay), /* releases= */ false, "");
     }
 
     /** The message can be received again after the queue's backoff, which doubles with each failed delivery. */
@@ -43,16 +45,22 @@ public final class Nack {
         return RELEASE;
     }
 
+    /** The message can be received again after this delay, and this delivery does not count. */
+    public static Nack postponed(Duration delay) {
+        return new Nack(ClientQueueArgumentChecks.notNegative("delay", delay), /* releases= */ true, "");
+    }
+
     /** Adds an error text, which is kept with the message. It is truncated to 1,024 bytes. */
     public Nack because(String what) {
-        return new Nack(delayMillis, Objects.requireNonNull(what, "what"));
+        return new Nack(delayMillis, releases, Objects.requireNonNull(what, "what"));
     }
 
     Arguments writeTo(Arguments arguments) {
+        if (releases) {
+            arguments.flag("release", true);
+        }
         if (delayMillis == DELAY_QUEUE_BACKOFF) {
             arguments.flag("backoff", true);
-        } else if (delayMillis == DELAY_RELEASE) {
-            arguments.flag("release", true);
         } else if (delayMillis > 0) {
             arguments.integer("delay_ms", delayMillis);
         }

@@ -31,6 +31,9 @@ public final class QueueSettings {
     private static final String FAIRNESS_EVERY = "fairness_every";
     private static final String DEAD_LETTERS_MAX = "dead_letters_max";
     private static final String DEAD_LETTER_RETENTION = "dead_letter_retention_ms";
+    private static final String IN_FLIGHT_MAX = "in_flight_max";
+    private static final String RATE_MAX = "rate_max";
+    private static final String RATE_PERIOD = "rate_period_ms";
     private static final String PAUSED = "paused";
 
     private final Map<String, Long> numericSettings;
@@ -111,6 +114,33 @@ public final class QueueSettings {
 
     public OptionalInt prefetch() {
         return intSetting(PREFETCH);
+    }
+
+    /** The maximum number of messages in flight across all consumers; 0 for no limit. Default: 0. */
+    public QueueSettings inFlightMax(int messages) {
+        return with(IN_FLIGHT_MAX, ClientQueueArgumentChecks.notNegative("inFlightMax", messages));
+    }
+
+    public OptionalInt inFlightMax() {
+        return intSetting(IN_FLIGHT_MAX);
+    }
+
+    /** The maximum number of deliveries to all consumers in any window of the rate period; 0 for no limit. Default: 0. */
+    public QueueSettings rateMax(int deliveries) {
+        return with(RATE_MAX, ClientQueueArgumentChecks.notNegative("rateMax", deliveries));
+    }
+
+    public OptionalInt rateMax() {
+        return intSetting(RATE_MAX);
+    }
+
+    /** The period of {@link #rateMax(int)}. Default: 1 second. */
+    public QueueSettings ratePeriod(Duration value) {
+        return with(RATE_PERIOD, ClientQueueArgumentChecks.positiveMillis("ratePeriod", value));
+    }
+
+    public Optional<Duration> ratePeriod() {
+        return durationSetting(RATE_PERIOD);
     }
 
     /** The TTL of messages that set none; zero for no limit. Default: zero. */

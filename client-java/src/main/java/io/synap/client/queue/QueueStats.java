@@ -2,7 +2,9 @@ package io.synap.client.queue;
 
 import io.synap.client.wire.Value;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The contents, counters and settings of a queue. Immutable.
@@ -14,8 +16,11 @@ import java.util.List;
  * @param inFlight messages that are leased to consumers
  * @param bytes the size of all these messages
  * @param consumers the number of consumers with messages in flight
- * @param oldestReadyAge the age of the oldest message that can be received
+ * @param oldestReadyAge the longest time for which a message has been ready
  * @param readyByPriority ten numbers, for the priorities 0 to 9
+ * @param workersConnected the subscriptions, and the other consumers that wait in a receive or hold a lease; 0 from a
+ *     server of version 1.1 or earlier
+ * @param workers the first 100 of them
  */
 public record QueueStats(
         long depth,
@@ -30,9 +35,61 @@ public record QueueStats(
         List<Long> readyByPriority,
         Counts counts,
         RedriveState redrive,
-        QueueSettings settings) {
+        QueueSettings settings,
+        int workersConnected,
+        List<ConnectedWorker> workers) {
     public QueueStats {
         readyByPriority = List.copyOf(readyByPriority);
+        workers = List.copyOf(workers);
+    }
+
+    /** Creates statistics without workers. */
+    public QueueStats(
+            long depth,
+            long ready,
+            long delayed,
+            long waiting,
+            long inFlight,
+            long deadLetters,
+            long bytes,
+            int consumers,
+            Duration oldestReadyAge,
+            List<Long> readyByPriority,
+            Counts counts,
+            RedriveState redrive,
+            QueueSettings settings) {
+        this(
+                depth,
+                ready,
+                delayed,
+                waiting,
+                inFlight,
+                deadLetters,
+                bytes,
+                consumers,
+                oldestReadyAge,
+                readyByPriority,
+                counts,
+                redrive,
+                settings,
+                0,
+                List.of());
+    }
+
+    /**
+     * A worker that is connected to the queue.
+     *
+     * @param prefetch the limit of its subscription; 0 if it has no subscription
+     * @param connectedAt when its subscription or wait began; empty if it only holds leases
+     */
+    public record ConnectedWorker(String consumer, int inFlight, int prefetch, Optional<Instant> connectedAt) {
+        private static ConnectedWorker of(Value worker) {
+            return new ConnectedWorker(
+                    worker.get("consumer").text(),
+                    (int) number(worker, "in_flight"),
+                    (int) worker.get("prefetch").integerIfAny().orElse(0),
+                    StoredMessage.timeIfAny(worker, "connected_ms"));
+        }
     }
 
     /**
@@ -92,7 +149,13 @@ public record QueueStats(
                         .toList(),
                 Counts.of(stats),
                 RedriveState.of(stats.get("redrive")),
-                QueueSettings.of(stats.get("settings")));
+                QueueSettings.of(stats.get("settings")),
+                (int) stats.get("workers_connected").integerIfAny().orElse(0),
+                stats.get("workers").isNull()
+                        ? List.of()
+                        : stats.get("workers").elements().stream()
+                                .map(ConnectedWorker::of)
+                                .toList());
     }
 
     private static long number(Value stats, String name) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -62,6 +63,7 @@ public final class Queues<T> {
     private static final Command RESUME = Command.idempotent("queue.resume");
     private static final Command MESSAGES = Command.repeatable("queue.messages");
     private static final Command PEEK = Command.repeatable("queue.peek");
+    private static final Command PROMOTE = Command.once("queue.promote");
     private static final Command PUBLISH = Command.inSession("queue.publish");
     private static final Command PUBLISH_ALL = Command.inSession("queue.mpublish");
     private static final Command RECEIVE = Command.once("queue.receive");
@@ -166,7 +168,17 @@ public final class Queues<T> {
 
     /** Lists the messages that are not dead letters without receiving them, oldest first. */
     public CompletionStage<MessagePage> messages(String queue, int limit, Optional<String> cursor) {
-        Arguments arguments = argumentsFor(queue).integer("limit", limit);
+        return listMessages(argumentsFor(queue), limit, cursor);
+    }
+
+    /** Lists the messages in one state. A page of a deep queue can be empty and still have a cursor. */
+    public CompletionStage<MessagePage> messages(
+            String queue, StoredMessage.State state, int limit, Optional<String> cursor) {
+        return listMessages(argumentsFor(queue).text("state", state.name().toLowerCase(Locale.ROOT)), limit, cursor);
+    }
+
+    private CompletionStage<MessagePage> listMessages(Arguments selection, int limit, Optional<String> cursor) {
+        Arguments arguments = selection.integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(MESSAGES, arguments, payload -> MessagePage.of(payload.tree()));
     }
@@ -179,6 +191,17 @@ public final class Queues<T> {
                         .text("message_id", Long.toString(messageId))
                         .text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
+    }
+
+    /** Makes delayed messages ready at once. The result lists those that have no delay, with MESSAGE_NOT_FOUND. */
+    public CompletionStage<Settlement> promote(String queue, Collection<Long> messageIds) {
+        return caller.call(PROMOTE, DeadLetters.queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
+    }
+
+    /** Removes messages in any state by their ids. For dead letters, use {@link DeadLetters#discard}. */
+    public CompletionStage<Settlement> remove(String queue, Collection<Long> messageIds) {
+        return caller.call(
+                DeadLetters.REMOVE, DeadLetters.queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Publishes a message. */
@@ -303,6 +326,11 @@ public final class Queues<T> {
 
     public CompletionStage<Settlement> nackAll(String queue, Collection<String> receipts, Nack nackOptions) {
         return caller.call(NACK, nackOptions.writeTo(argumentsFor(queue, receipts)), QueueResponseDecoder.SETTLEMENT);
+    }
+
+    /** Returns a message to the queue for a later delivery, without using an attempt. */
+    public CompletionStage<Void> postpone(Delivery<T> delivery, Duration delay) {
+        return nack(delivery, Nack.postponed(delay));
     }
 
     /** Makes a message a dead letter with this error. */

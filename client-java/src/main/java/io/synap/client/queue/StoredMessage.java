@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param expiresAt when the message expires if it is not received before; empty if it does not expire
  * @param lastError the error of its last failed delivery
  * @param death only for dead letters
+ * @param dueAt when its delay ends; empty if it has none
  */
 public record StoredMessage(
         long messageId,
@@ -30,7 +31,38 @@ public record StoredMessage(
         Optional<String> orderingKey,
         Map<String, String> headers,
         Optional<String> lastError,
-        Optional<Death> death) {
+        Optional<Death> death,
+        Optional<Instant> dueAt) {
+
+    /** Creates a message without a delay. */
+    public StoredMessage(
+            long messageId,
+            State state,
+            int priority,
+            long payloadBytes,
+            int deliveryCount,
+            long deliveriesTotal,
+            Instant publishedAt,
+            Optional<Instant> expiresAt,
+            Optional<String> orderingKey,
+            Map<String, String> headers,
+            Optional<String> lastError,
+            Optional<Death> death) {
+        this(
+                messageId,
+                state,
+                priority,
+                payloadBytes,
+                deliveryCount,
+                deliveriesTotal,
+                publishedAt,
+                expiresAt,
+                orderingKey,
+                headers,
+                lastError,
+                death,
+                Optional.empty());
+    }
     /** The state of a message in its queue. */
     public enum State {
         READY,
@@ -58,11 +90,12 @@ public record StoredMessage(
                 (int) fields.get("delivery_count").integer(),
                 fields.get("deliveries_total").integer(),
                 time(fields, "published_ms"),
-                fields.get("expires_at_ms").isNull() ? Optional.empty() : Optional.of(time(fields, "expires_at_ms")),
+                timeIfAny(fields, "expires_at_ms"),
                 fields.get("ordering_key").textIfAny(),
                 ReceivedMessage.texts(fields.get("headers")),
                 fields.get("error").textIfAny(),
-                fields.get("reason").textIfAny().map(reason -> death(reason, fields)));
+                fields.get("reason").textIfAny().map(reason -> death(reason, fields)),
+                timeIfAny(fields, "due_ms"));
     }
 
     private static Death death(String reason, Value fields) {
@@ -76,6 +109,10 @@ public record StoredMessage(
                 fields.get("deaths").integer(),
                 time(fields, "first_died_ms"),
                 time(fields, "last_died_ms"));
+    }
+
+    static Optional<Instant> timeIfAny(Value fields, String name) {
+        return fields.get(name).isNull() ? Optional.empty() : Optional.of(time(fields, name));
     }
 
     static Instant time(Value fields, String name) {

@@ -71,6 +71,43 @@ final class QueueClientTest {
     }
 
     @Test
+    void discardKeepsAMessageThatWasRedrivenMeanwhile() {
+        queues.create("discard");
+        queues.publishAll("discard", List.of("redriven", "dead"));
+        queues.rejectAll(queues.receive("discard", ReceiveOptions.none().max(2)), "bad");
+        queues.deadLetters().redrive("discard", List.of(1L));
+        assertThat(queues.deadLetters().discard("discard", List.of(1L, 2L)).isComplete())
+                .isFalse();
+        assertThat(queues.stats("discard").deadLetters()).isZero();
+        assertThat(queues.peek("discard", 1).payload()).isEqualTo("redriven");
+        assertThat(queues.remove("discard", List.of(1L)).isComplete()).isTrue();
+        assertThat(queues.delete("discard")).isZero();
+    }
+
+    @Test
+    void postponedMessageShowsItsDueTimeAndKeepsItsAttempt() {
+        queues.create(
+                "later",
+                QueueSettings.none().maxDeliveries(1).inFlightMax(1).rateMax(9).ratePeriod(Duration.ofHours(1)));
+        queues.publishAll("later", List.of("a", "b"));
+        Delivery<String> first =
+                queues.receive("later", ReceiveOptions.none().max(2)).getFirst();
+        QueueStats stats = queues.stats("later");
+        assertThat(stats.workersConnected()).isEqualTo(1);
+        assertThat(stats.workers()).map(QueueStats.ConnectedWorker::inFlight).containsExactly(1);
+        assertThat(stats.settings().rateMax()).hasValue(9);
+        assertThat(stats.settings().ratePeriod()).hasValue(Duration.ofHours(1));
+        queues.postpone(first, Duration.ofDays(1));
+        StoredMessage postponed = queues.messages("later", StoredMessage.State.DELAYED, 10, Optional.empty())
+                .messages()
+                .getFirst();
+        assertThat(postponed.dueAt().orElseThrow()).isAfter(first.publishedAt().plus(Duration.ofHours(23)));
+        assertThat(queues.promote("later", List.of(1L)).isComplete()).isTrue();
+        assertThat(queues.receive("later").orElseThrow().deliveryCount()).isEqualTo(1);
+        assertThat(queues.delete("later")).isEqualTo(2);
+    }
+
+    @Test
     void queueStatsReturnTheSettingsPassedToCreate() {
         QueueSettings wanted = QueueSettings.none()
                 .maxDepth(1_000)
@@ -333,7 +370,7 @@ final class QueueClientTest {
         assertThat(state.halted()).isFalse();
         assertThat(letters.redriveState("letters").diedAgain()).isZero();
         assertThat(letters.redrive("letters", List.of(3L, 77L)).done()).isEqualTo(1);
-        assertThat(letters.remove("letters", List.of(4L)).isComplete()).isTrue();
+        assertThat(letters.discard("letters", List.of(4L)).isComplete()).isTrue();
         until(() -> queues.stats("letters").ready() == 3);
         assertThat(letters.stopRedrive("letters")).isFalse();
         assertThat(letters.purge("letters")).isZero();

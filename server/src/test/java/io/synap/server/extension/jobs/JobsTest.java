@@ -130,7 +130,7 @@ class JobsTest {
         List<Long> letters = ids.stream()
                 .map(id -> jobs.await(id, "dead").path("message_id").asLong())
                 .toList();
-        jobs.queues.deadLetters().remove(jobs.name, letters.subList(0, 1));
+        jobs.queues.deadLetters().discard(jobs.name, letters.subList(0, 1));
         Eventually.untilAskingRarely(() -> !jobs.get("/runs/" + ids.getFirst()).has("message_id"));
 
         service.stop();
