@@ -31,6 +31,7 @@ public final class CliCommand implements CliCommandNode {
     private final String description;
     private final List<CliParameter<?>> exclusiveOptions = new ArrayList<>();
     private final List<CliParameter<?>> parameters;
+    private final List<CliArgumentPrefix> prefixes = new ArrayList<>();
     private Consumer<UsageMessageSpec> usageCustomizer = _ -> {};
     private List<CliParameter<?>> globalOptions = GlobalCliOptions.ALL;
     private Action action = _ -> ExitCodes.OK;
@@ -64,6 +65,18 @@ public final class CliCommand implements CliCommandNode {
     public CliCommand with(List<? extends CliParameter<?>> additional) {
         parameters.addAll(additional);
         return this;
+    }
+
+    @Override
+    public void addPrefixFlag(CliArgumentPrefix prefix) {
+        if (parameters.contains(prefix.argument())) {
+            parameters.add(prefix.flag());
+            prefixes.add(prefix);
+        }
+    }
+
+    List<CliArgumentPrefix> prefixes() {
+        return prefixes;
     }
 
     /** Adds options, of which exactly one is required. */

@@ -39,6 +39,11 @@ public final class CliCommandGroup implements CliCommandNode {
     }
 
     @Override
+    public void addPrefixFlag(CliArgumentPrefix prefix) {
+        commands.forEach(command -> command.addPrefixFlag(prefix));
+    }
+
+    @Override
     public List<String> names() {
         return List.of(name);
     }

@@ -8,6 +8,9 @@ public sealed interface CliCommandNode permits CliCommand, CliCommandGroup {
     /** The name, then its aliases. */
     List<String> names();
 
+    /** Adds the flag of a prefix to each command that has its argument. */
+    void addPrefixFlag(CliArgumentPrefix prefix);
+
     /**
      * Builds the picocli model of this node.
      *

@@ -139,6 +139,13 @@ public final class CliInvocation implements Callable<Integer> {
         return request(false);
     }
 
+    /** Builds a request from one parameter. */
+    public CliRequestBuilder fieldOf(CliParameter<?> parameter) {
+        CliRequestBuilder request = new CliRequestBuilder();
+        addTo(request, parameter);
+        return request;
+    }
+
     private CliRequestBuilder request(boolean withOptions) {
         CliRequestBuilder request = new CliRequestBuilder();
         arguments.keySet().stream()
@@ -164,6 +171,12 @@ public final class CliInvocation implements Callable<Integer> {
         }
         int dot = field.indexOf('.');
         CliRequestBuilder target = dot < 0 ? request : request.object(field.substring(0, dot));
+        for (CliArgumentPrefix prefix : command.prefixes()) {
+            if (prefix.argument().equals(parameter) && has(prefix.flag())) {
+                // The request keeps the first value of a field.
+                target.text(field, prefix.text() + value.get());
+            }
+        }
         if (parameter.type() == CliParameterType.CONTENT) {
             target.bytes(field, content((String) value.get()));
         } else {

@@ -131,6 +131,13 @@ public final class CliOutput {
         }
     }
 
+    /** Prints a note only if standard error is a terminal, so that the output of scripts stays the same. */
+    public void noteOnTerminal(String text) {
+        if (settings.errTerminal()) {
+            note(text);
+        }
+    }
+
     /**
      * Starts to show the progress of a long operation.
      *

@@ -5,6 +5,7 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.field;
 import static io.synap.cli.command.CliResultPrinter.result;
 
+import io.synap.cli.command.CliArgumentPrefix;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -37,7 +38,12 @@ import java.util.concurrent.CompletionStage;
 public final class QueueCliCommands {
     static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
 
-    private static final CliParameter<String> ID = CliParameter.text("ID", "message_id", "");
+    static final CliParameter<String> ID = CliParameter.text("ID", "message_id", "");
+    private static final CliParameter<List<String>> IDS = CliParameter.texts("ID...", "ids", "");
+    private static final CliArgumentPrefix JOB_TYPE = new CliArgumentPrefix(
+            QUEUE,
+            CliParameter.flag("--job-type", "", "QUEUE is the name of a job type; use its queue."),
+            "{logs}:jobs:");
     private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
             "RECEIPT...", "", "A receipt that receive printed, or a message ID for the current delivery.");
     private static final CliParameter<String> ERROR =
@@ -54,14 +60,21 @@ public final class QueueCliCommands {
     private static final TableColumns QUEUE_COLUMNS = new TableColumns("queue", "depth", "ready", "delayed")
             .column("in flight", "in_flight")
             .column("dead letters", "dead_letters")
-            .column("consumers")
+            .column("workers", "workers_connected")
             .column("oldest ms", "oldest_ready_age_ms")
             .column("paused", "settings.paused")
+            .flag("job type")
             .flag("internal");
+    private static final TableColumns WORKER_COLUMNS = new TableColumns()
+            .column("worker", "consumer")
+            .column("in flight", "in_flight")
+            .column("prefetch")
+            .instant("connected", "connected_ms");
     private static final TableColumns MESSAGE_COLUMNS = new TableColumns()
             .column("id", "message_id")
             .column("state")
             .instant("published", "published_ms")
+            .instant("due", "due_ms")
             .column("priority")
             .column("deliveries", "deliveries_total")
             .column("bytes", "payload_length");
@@ -78,7 +91,7 @@ public final class QueueCliCommands {
             new TableColumns().column("history", "event").column("delivery").instant("time", "at_ms");
 
     private static final List<String> TIME_FIELDS =
-            List.of("published_ms", "expires_at_ms", "first_died_ms", "last_died_ms");
+            List.of("published_ms", "due_ms", "expires_at_ms", "first_died_ms", "last_died_ms");
 
     private QueueCliCommands() {}
 
@@ -88,7 +101,9 @@ public final class QueueCliCommands {
         addPublish(queue);
         addDeliveries(queue);
         addQueues(queue);
-        return queue.add(deadLetters());
+        addMessages(queue);
+        queue.add(deadLetters()).addPrefixFlag(JOB_TYPE);
+        return queue;
     }
 
     private static void addCreate(CliCommandGroup queue) {
@@ -114,6 +129,15 @@ public final class QueueCliCommands {
                 .with(CliParameter.number("--priority 0-9", "default_priority", "Default priority of messages."))
                 .with(CliParameter.number(
                         "--prefetch N", "prefetch", "Maximum number of unacknowledged messages of one consumer."))
+                .with(CliParameter.number(
+                        "--in-flight-max N",
+                        "in_flight_max",
+                        "Maximum number of unacknowledged messages of all consumers; 0 for no limit."))
+                .with(CliParameter.number(
+                        "--rate-max N",
+                        "rate_max",
+                        "Maximum number of deliveries to all consumers in a period; 0 for no limit."))
+                .with(CliParameter.time("--rate-period TIME", "rate_period_ms", "Period of --rate-max; default: 1s."))
                 .with(CliParameter.time("--ttl TIME", "message_ttl_ms", "Default message TTL."))
                 .with(CliParameter.time("--dedup-window TIME", "dedup_window_ms", "Deduplication window."))
                 .with(CliParameter.time(
@@ -168,6 +192,8 @@ public final class QueueCliCommands {
                 .with(QUEUE, RECEIPTS)
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
                 .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
+                .with(CliParameter.flag(
+                        "--release", "release", "Use no attempt; with --delay, this postpones the messages."))
                 .runs(invocation -> settle(invocation, "nack", "requeued"));
         queue.command("reject", "Move messages to the dead-letter queue.", QUEUE, RECEIPTS, ERROR)
                 .runs(invocation -> settle(invocation, "reject", "rejected"));
@@ -181,13 +207,8 @@ public final class QueueCliCommands {
 
     private static void addQueues(CliCommandGroup queue) {
         queue.command("list", "List queues with statistics.", NAMES_ONLY).runs(QueueCliCommands::list);
-        queue.command("stats", "Show the statistics and settings of a queue.", QUEUE)
+        queue.command("stats", "Show the statistics, settings and connected workers of a queue.", QUEUE)
                 .calls("queue.stats", QueueCliCommands::printStats);
-        queue.command("messages", "List messages without receiving them, oldest first.", QUEUE)
-                .lists("queue.messages", MESSAGE_COLUMNS);
-        queue.command("show", "Show a message in any state with its payload and history, without receiving it.")
-                .with(QUEUE, ID)
-                .calls("queue.peek", QueueCliCommands::printMessage);
         queue.command("length", "Print the number of messages that are ready, delayed or in flight.", QUEUE)
                 .calls("queue.len", field("depth"));
         queue.command("purge", "Remove messages.", QUEUE)
@@ -212,6 +233,27 @@ public final class QueueCliCommands {
                         done(result -> "deleted, with "
                                 + Plural.of(result.get("messages").integer(), "message")))
                 .confirm("Delete queue '%s' with its messages?");
+    }
+
+    private static void addMessages(CliCommandGroup queue) {
+        queue.command("messages", "List messages without receiving them, oldest first.", QUEUE)
+                .with(CliParameter.choice(
+                        "--state STATE",
+                        "state",
+                        "Only messages in this state: ready, delayed, waiting, leased or dead.",
+                        "ready",
+                        "delayed",
+                        "waiting",
+                        "leased",
+                        "dead"))
+                .lists("queue.messages", MESSAGE_COLUMNS);
+        queue.command("show", "Show a message in any state with its payload and history, without receiving it.")
+                .with(QUEUE, ID)
+                .calls("queue.peek", QueueCliCommands::printMessage);
+        queue.command("promote", "Make delayed messages ready at once.", QUEUE, IDS)
+                .calls("queue.promote", CliResultPrinter.batch("promoted"));
+        queue.command("remove", "Remove messages in any state by ID.", QUEUE, IDS)
+                .calls("queue.remove", CliResultPrinter.batch("removed"));
     }
 
     private static CliCommandGroup deadLetters() {
@@ -239,23 +281,25 @@ public final class QueueCliCommands {
                         "queue.redrivestop",
                         done(result -> result.get("stopped").flag() ? "stopped" : "no redrive is running")
                                 .okIf(result -> result.get("stopped").flag()));
-        dead.command("remove", "Remove messages by ID, even if they are not dead letters.", QUEUE)
-                .with(CliParameter.texts("ID...", "ids", ""))
+        dead.command("remove", "Remove dead letters by ID. A message that was redriven meanwhile stays.", QUEUE)
+                .with(CliParameter.texts("ID...", "dead_ids", ""))
                 .calls("queue.remove", CliResultPrinter.batch("removed"));
-        dead.command("purge", "Remove all dead letters.", QUEUE)
-                .runs(invocation -> count("purged", "Removed", "dead letter")
-                        .print(
-                                invocation,
-                                invocation.call(
-                                        "queue.purge", invocation.request().text("scope", "dead"))))
-                .confirm("Remove all dead letters of queue '%s'?");
-        return dead;
+        return dead.add(QueueDeadLetterCliCommands.copy()).add(QueueDeadLetterCliCommands.purge());
     }
 
+    /** The table format has a row for each worker, and does not call the queue of a user's job type internal. */
     private static int printStats(CliInvocation invocation, Value stats) {
-        invocation.output().result(stats);
-        if (!invocation.output().isJson() && stats.get("consumers").integer() == 0) {
-            invocation.output().note("'consumers' counts only those with messages in flight, not idle workers");
+        if (invocation.output().isJson()) {
+            return result().print(invocation, stats);
+        }
+        Map<String, Value> fields = new LinkedHashMap<>(stats.members());
+        Value workers = fields.remove("workers");
+        if (fields.containsKey("job_type")) {
+            fields.remove("internal");
+        }
+        invocation.output().result(new Value.Structure(fields));
+        if (workers != null && !workers.elements().isEmpty()) {
+            WORKER_COLUMNS.print(invocation.output(), workers.elements());
         }
         return ExitCodes.OK;
     }
@@ -329,8 +373,25 @@ public final class QueueCliCommands {
             calls.add(new StatsCall(name, client.command("queue.stats", request.build())));
         }
         calls.forEach(call -> addRow(call, rows));
+        if (!invocation.output().isJson()) {
+            rows.replaceAll(QueueCliCommands::withJobTypeAsName);
+        }
         QUEUE_COLUMNS.print(invocation.output(), rows);
+        if (rows.stream().anyMatch(row -> !row.get("job type").isNull())) {
+            invocation.output().noteOnTerminal("to use the queue of a job type, add --job-type to a queue command");
+        }
         return ExitCodes.OK;
+    }
+
+    private static Value withJobTypeAsName(Value row) {
+        return row.get("job_type").isNull()
+                ? row
+                : new CliResultBuilder()
+                        .addAll(row)
+                        .value("queue", row.get("job_type"))
+                        .flag("job type", true)
+                        .value("internal", Value.nothing())
+                        .build();
     }
 
     private static void addRow(StatsCall call, List<Value> rows) {

@@ -82,10 +82,15 @@ final class QueueReceiveCliCommands {
     }
 
     static CliCommand tail() {
-        return new CliCommand("tail", "Print and acknowledge messages as they arrive, as consume --follow does.")
+        return new CliCommand("tail", "Deprecated name of consume --follow: it removes the messages that it prints.")
                 .with(QueueCliCommands.QUEUE)
                 .with(CONSUMER, LEASE, RAW, COUNT, FOLLOW)
-                .runs(run -> new QueueReceiveCliCommands(run, /* isFollowing= */ true).consumeAll());
+                .runs(run -> {
+                    run.output()
+                            .noteOnTerminal("'queue tail' removes the messages that it prints; its name is"
+                                    + " 'queue consume --follow'. 'queue messages' only looks");
+                    return new QueueReceiveCliCommands(run, /* isFollowing= */ true).consumeAll();
+                });
     }
 
     private static int printReceived(CliInvocation run, List<Value> messages) {

@@ -300,6 +300,7 @@ class CliCommandCoverageTest {
         queue.nack                   queue nack
         queue.pause                  queue pause
         queue.peek                   queue show
+        queue.promote                queue promote
         queue.publish                queue publish
         queue.purge                  queue purge
         queue.receive                queue receive
@@ -310,8 +311,8 @@ class CliCommandCoverageTest {
         queue.remove                 queue dead remove
         queue.resume                 queue resume
         queue.stats                  queue stats
-        queue.subscribe              queue tail
-        queue.unsubscribe            queue tail
+        queue.subscribe              queue consume
+        queue.unsubscribe            queue consume
         replication.follow           replica follow
         replication.info             replica list
         replication.promote          replica promote

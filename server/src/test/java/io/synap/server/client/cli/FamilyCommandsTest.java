@@ -50,6 +50,7 @@ class FamilyCommandsTest {
                 "queue",
                 "queue-lines",
                 "queue-dead-letters",
+                "queue-operator",
                 "stream",
                 "stream-group",
                 "topic-and-group",
@@ -63,11 +64,39 @@ class FamilyCommandsTest {
     }
 
     @Test
-    void queueStatsExplainZeroConsumersExceptInJson() {
-        replays("$ queue create idle\ncreated\n");
-        assertThat(shell.run("queue stats idle", "")).contains("not idle workers");
-        assertThat(shell.run("queue stats idle -o json", "")).doesNotContain("not idle workers");
-        replays("$ queue delete idle --yes\ndeleted, with 0 messages\n");
+    void queueOfAJobTypeIsShownAndUsedByTheNameOfTheType() {
+        server.ask("POST /api/v1/jobs {\"type\":\"invoice\",\"handler\":\"worker\"}");
+        server.ask("POST /api/v1/jobs/invoice/run {\"payload\":{\"to\":\"nobody\"}}");
+        assertThat(shell.run("queue receive invoice --job-type --consumer w1 --raw", ""))
+                .contains("nobody");
+        assertThat(shell.run("queue list", ""))
+                .containsPattern("(?m)^invoice +1 +0 +0 +1 +0 +1 +0 +no +yes( +-)?$")
+                .doesNotContain(":invoice");
+        assertThat(shell.run("queue stats invoice --job-type", ""))
+                .containsPattern("job_type +invoice")
+                .containsPattern("(?m)^w1 +1 +- +-$")
+                .doesNotContain("internal");
+        assertThat(shell.run("queue list --names", "")).contains("{logs}:jobs:invoice");
+        assertThat(shell.run("queue list -o json", ""))
+                .contains("\"queue\":\"{logs}:jobs:invoice\"", "\"internal\":true");
+        replays("$ queue reject invoice 1 --job-type\nrejected\n");
+        assertThat(shell.run("queue dead copy invoice 1 '{\"to\":\"ada\"}' --job-type --remove", ""))
+                .startsWith("job ");
+        assertThat(shell.run("queue receive invoice --job-type --raw", "")).contains("\"payload\":{\"to\":\"ada\"}");
+        assertThat(shell.run("queue dead list invoice --job-type -o json", "")).isEqualTo("[]\n");
+        assertThat(server.ask("DELETE /api/v1/jobs/invoice").has("http_status")).isFalse();
+    }
+
+    @Test
+    void queueTailSaysOnlyOnATerminalThatItConsumes() {
+        replays("$ queue create tailed\ncreated\n$ queue publish tailed --lines -q\n> a\n> b\n");
+        assertThat(shell.run("queue tail tailed --count 1 --raw", "")).isEqualTo("a\n");
+        try (CliTranscriptRunner terminal = new CliTranscriptRunner(server.httpPort()).withErrorTerminal()) {
+            assertThat(terminal.run("queue tail tailed --count 1 --raw", ""))
+                    .contains("removes the messages", "queue consume --follow")
+                    .endsWith("\nb\n");
+        }
+        replays("$ queue delete tailed --yes\ndeleted, with 0 messages\n");
     }
 
     @Test
