@@ -168,8 +168,11 @@ export class Calls implements LinkUser {
       const { signal } = options;
       const timeoutMs = timeoutOf(this.#link.settings, options, args);
       if (signal?.aborted) throw unanswered('ABORTED', 'the call was aborted', false, signal.reason);
+      // With a spread, each call would get its own hidden class, which makes every access to it slow.
+      const { fields, bytes } = envelopeOf(this.#link.settings, command, args, options);
       const call: Call = {
-        ...envelopeOf(this.#link.settings, command, args, options),
+        fields,
+        bytes,
         command,
         args,
         waitMs: waitOf(args),

@@ -8,17 +8,32 @@ import type { Handler } from './subscription.js';
 
 export type Fields = Record<string, unknown>;
 
-function renamed(fields: object, rename: (name: string) => string): Fields {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [rename(name), value]));
+/** The names of the protocol fit. Those in the message of a job can be arbitrary. */
+const CACHED_NAMES_MAX = 1_000;
+const CACHED_NAME_CHARS_MAX = 64;
+const snakeNames = new Map<string, string>();
+const camelNames = new Map<string, string>();
+
+function renamed(fields: object, cache: Map<string, string>, rename: (name: string) => string): Fields {
+  const result: Fields = {};
+  for (const name of Object.keys(fields)) {
+    let other = cache.get(name);
+    if (other === undefined) {
+      other = rename(name);
+      if (cache.size < CACHED_NAMES_MAX && name.length <= CACHED_NAME_CHARS_MAX) cache.set(name, other);
+    }
+    if (other !== '__proto__') result[other] = (fields as Fields)[name];
+  }
+  return result;
 }
 
 /** Gives fields the names of the server: `ttlMs` becomes `ttl_ms`. Values stay as they are. */
 export function snake(fields: object): Fields {
-  return renamed(fields, (name) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
+  return renamed(fields, snakeNames, (name) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
 }
 
 export function camel<T>(fields: object): T {
-  return renamed(fields, (name) => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())) as T;
+  return renamed(fields, camelNames, (name) => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())) as T;
 }
 
 /** The field for bytes, or for any JSON value. */

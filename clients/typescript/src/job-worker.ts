@@ -66,7 +66,7 @@ export class JobWorker extends QueueWorker {
     const [verb, args] = settlement;
     if (verb !== 'ack' || !args) return super.settleOne(receipt, settlement);
     try {
-      const report = { ...args, type: this.#type, receipt };
+      const report = { type: this.#type, receipt, ...args };
       const { status } = await this.synap.command<JobRun>('jobs.report', report, { onIgnored() {} });
       if (status === 'completed') return undefined;
     } catch (error) {

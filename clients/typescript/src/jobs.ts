@@ -175,7 +175,7 @@ export class Jobs {
     { timeoutMs = 60_000, key = randomId(), ...options }: RunAndWaitOptions = {},
     call?: WaitCallOptions,
   ): Promise<JobRun<R>> {
-    const start = { ...snake(options), type, key, payload: embedded(payload, this.#synap) };
+    const start = Object.assign(snake(options), { type, key, payload: embedded(payload, this.#synap) });
     return this.#waits.completion(`${type}:${key}`, timeoutMs, call, start);
   }
 
@@ -275,8 +275,8 @@ export class Jobs {
     };
     const postpone: Job['postpone'] = (delayMs) => delivery.postpone(delayMs);
     // A message that was published directly to the queue can lack these fields.
-    const defaults = { id: directRunId(type, delivery), created_ms: delivery.publishedMs };
-    return camel({ ...defaults, ...message, type, attempt: delivery.deliveryCount, report, postpone });
+    const defaults = { id: directRunId(type, delivery), createdMs: delivery.publishedMs };
+    return Object.assign(defaults, camel<Job<T>>(message), { type, attempt: delivery.deliveryCount, report, postpone });
   }
 
   async #ask<T>(verb: string, args: object, call?: CommandOptions): Promise<T> {

@@ -1,4 +1,6 @@
+/** `randomUUID` is several times faster, but a page without TLS lacks it. */
 export function randomId(): string {
+  if (typeof crypto.randomUUID === 'function') return crypto.randomUUID().replaceAll('-', '');
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
