@@ -94,6 +94,9 @@ public final class FeatureLevel {
     /** The level from which a schedule can skip ticks that overlap. The jobs extension has a copy of this number. */
     public static final int SCHEDULE_OVERLAP = 9;
 
+    /** The level from which queues limit deliveries across consumers, and postpone and promote messages. */
+    public static final int QUEUE_LIMITS = OperationType.QUEUE_LIMITS_LEVEL;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */
