@@ -42,7 +42,7 @@ class Server:
 
     async def command(self, name: str, arguments: dict[str, Json]) -> Json:
         """Returns the result or an `Error`. The request passes no proxy and no client."""
-        body = json.dumps({"command": name, "request_id": "suite", "payload": arguments}).encode()
+        body = json.dumps({"command": name, "payload": arguments}).encode()
         try:
             reply = await asyncio.to_thread(self._request, "/api/v1/command", body)
         except OSError as error:

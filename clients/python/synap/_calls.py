@@ -18,7 +18,7 @@ log = logging.getLogger("synap")
 
 _TEMPORARY = ("NO_LEADER", "SHARD_MOVING", "SHUTTING_DOWN", "STARTING")
 _SESSION_WINDOW = 4096
-_ENVELOPE_BYTES_MAX = 160
+_ENVELOPE_BYTES_MAX = 180
 # The server forgets a session after ten minutes.
 _REPEAT_SECONDS_MAX = 9 * 60
 _WAITS_MAX = 1000
@@ -107,7 +107,8 @@ class Call:
         return max(0, math.ceil((self.wait_ends - time.monotonic()) * 1000)) if self.wait_ends else 0
 
     def message(self, wait_millis: int) -> bytes:
-        head, text = b'{"request_id":"%d",' % self.id, self._text[1:]
+        # Without the mark, the server would name a completion room and a correlation id after the id.
+        head, text = b'{"request_id":"%d","generated_id":true,' % self.id, self._text[1:]
         if session := self.session:
             head += b'"session":"%s","number":%d,"answered_below":%d,' % (session.id, self.number, session.lowest)
         if self._retry_id:

@@ -19,7 +19,7 @@ export interface Envelope {
 }
 
 /** The bytes reserved for the request id and the session fields. */
-const ENVELOPE_BYTES = 160;
+const ENVELOPE_BYTES = 180;
 const DEPTH_MAX = 64;
 const NUMBER_CHARS_MAX = 400;
 const NAME_CHARS_MAX = 65_535;

@@ -111,7 +111,8 @@ export class Link implements Channel {
   send(fields: string, onAnswer: (answer: Answer) => void): Cancel {
     const id = String(++this.#requests);
     this.#answers.set(id, onAnswer);
-    this.#socket?.send(`{"request_id":"${id}",${fields}}`);
+    // Without the mark, the server would name a completion room and a correlation id after the id.
+    this.#socket?.send(`{"request_id":"${id}","generated_id":true,${fields}}`);
     return (_, onUnsupported) => {
       if (!this.#answers.has(id)) return;
       this.ask('connection.cancel', { request_id: id }, ({ code }) => code === 'UNKNOWN_COMMAND' && onUnsupported?.());

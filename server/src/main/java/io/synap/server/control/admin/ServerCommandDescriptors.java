@@ -82,6 +82,9 @@ public final class ServerCommandDescriptors {
             optional(
                     map("payload", JsonType.ANY, "The arguments of the command."),
                     field("request_id", anyOf(STRING, INTEGER), "The id of the request, which the response repeats."),
+                    flag(
+                            "generated_id",
+                            "The client has made up request_id, so no room or correlation id is derived from it."),
                     string(
                             "session",
                             "32 hexadecimal digits that the client chooses. In a session, a repeated request is"

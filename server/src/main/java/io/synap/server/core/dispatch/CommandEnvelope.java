@@ -40,10 +40,19 @@ public final class CommandEnvelope {
     }
 
     /**
+     * Whether the client has made up the envelope's request ID, only to match the reply. No room, correlation ID or
+     * causation ID is derived from such an ID.
+     */
+    public static boolean hasGeneratedId(JsonObjectReader envelope) {
+        JsonNode mark = envelope.find("generated_id");
+        return mark != null && mark.booleanValue();
+    }
+
+    /**
      * Returns the request ID and user ID to which the completion of a background operation is reported. Missing IDs are
      * taken from {@code defaults}.
      *
-     * @param requestId the ID in the envelope; null or empty if it has none
+     * @param requestId the ID that the user has chosen; null or empty for none
      * @throws SynapException INVALID_ARGUMENT if the user ID is invalid
      */
     public static OperationRequester requester(
@@ -55,6 +64,14 @@ public final class CommandEnvelope {
         return new OperationRequester(
                 requestId != null && RequestIdGenerator.isValid(requestId) ? requestId : defaults.requestId(),
                 user == null ? defaults.userId() : user);
+    }
+
+    /**
+     * Like {@link #requester}, for a command whose ID belongs to the transport. The user chooses an ID with the argument
+     * {@code request_id}.
+     */
+    public static OperationRequester requesterFromArguments(JsonObjectReader payload, OperationRequester defaults) {
+        return requester(payload.textOrNull("request_id"), payload, defaults);
     }
 
     /**

@@ -203,7 +203,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     public OperationRequester requester() {
-        return CommandEnvelope.requester(payload.textOrNull("request_id"), payload, OperationRequester.NOBODY);
+        return CommandEnvelope.requesterFromArguments(payload, OperationRequester.NOBODY);
     }
 
     @Override

@@ -294,11 +294,11 @@ public final class HttpServerExchange extends PendingReply {
 
     /**
      * Marks the request as a command envelope: errors are sent inside an envelope, and a valid id becomes the request
-     * ID.
+     * ID, unless the client has generated it.
      */
-    public void setEnvelopeId(String id) {
+    public void setEnvelopeId(String id, boolean isGenerated) {
         envelopeId = id;
-        if (!id.equals(requestId) && RequestIdGenerator.isValid(id)) {
+        if (!isGenerated && !id.equals(requestId) && RequestIdGenerator.isValid(id)) {
             requestId = id;
             idFromEnvelope = true;
         }

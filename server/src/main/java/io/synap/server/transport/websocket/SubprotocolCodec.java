@@ -25,6 +25,9 @@ public interface SubprotocolCodec {
         @Nullable
         String id();
 
+        /** Whether the client has made up the id only to match the reply, so that it must not become data. */
+        boolean hasGeneratedId();
+
         /** The command's name; empty if there is none. */
         String command();
 

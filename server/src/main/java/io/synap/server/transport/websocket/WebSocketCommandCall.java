@@ -464,9 +464,14 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     public OperationRequester requester() {
-        // The ids of binary requests are unique only within their connection.
-        String id = connection.codec().isBinary() ? payload.textOrNull("request_id") : request.id();
-        return CommandEnvelope.requester(id, payload, OperationRequester.NOBODY);
+        return request.hasGeneratedId() || request.id() == null
+                ? CommandEnvelope.requesterFromArguments(payload, OperationRequester.NOBODY)
+                : CommandEnvelope.requester(request.id(), payload, OperationRequester.NOBODY);
+    }
+
+    @Override
+    protected boolean hasClientRequestId() {
+        return !request.hasGeneratedId() && super.hasClientRequestId();
     }
 
     @Override

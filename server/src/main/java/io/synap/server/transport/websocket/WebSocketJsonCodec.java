@@ -47,6 +47,11 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
     @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
     record JsonRequest(@Nullable String id, String command, JsonObjectReader all, byte[] message) implements Request {
         @Override
+        public boolean hasGeneratedId() {
+            return CommandEnvelope.hasGeneratedId(all);
+        }
+
+        @Override
         public byte[] toSingleMessage(IdempotencySessionId current) {
             return message;
         }

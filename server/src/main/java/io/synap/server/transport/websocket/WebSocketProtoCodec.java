@@ -33,6 +33,12 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
             return request.id() == 0 ? null : Long.toUnsignedString(request.id());
         }
 
+        /** The ids of binary requests are unique only within their connection. */
+        @Override
+        public boolean hasGeneratedId() {
+            return true;
+        }
+
         @Override
         public String command() {
             return request.command();

@@ -46,7 +46,8 @@ public final class CommandEnvelopeRoutes {
         }
         String clientRequestId = CommandEnvelope.requestId(envelope.get("request_id"));
         String requestId = clientRequestId == null ? exchange.requestId() : clientRequestId;
-        exchange.setEnvelopeId(requestId);
+        boolean isGenerated = CommandEnvelope.hasGeneratedId(JsonObjectReader.of(envelope));
+        exchange.setEnvelopeId(requestId, isGenerated);
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
         RequestAttempt attempt = CommandEnvelope.attempt(JsonObjectReader.of(envelope));
@@ -56,27 +57,36 @@ public final class CommandEnvelopeRoutes {
             exchange.durability = durability;
         }
         CommandEnvelope.begin(exchange.out(), requestId);
-        EnvelopeCall call = new EnvelopeCall(
-                exchange, requestId, clientRequestId != null, JsonObjectReader.tracked(envelope.get("payload")));
+        IdOrigin origin = clientRequestId == null ? IdOrigin.HEADER : isGenerated ? IdOrigin.CLIENT : IdOrigin.USER;
+        EnvelopeCall call =
+                new EnvelopeCall(exchange, requestId, origin, JsonObjectReader.tracked(envelope.get("payload")));
         commands.execute(exchange, name, session, call);
         if (!call.deferred) {
             call.end();
         }
     }
 
+    /** Where the id that the reply repeats comes from. */
+    private enum IdOrigin {
+        /** The envelope has no id, so it is that of the HTTP request. */
+        HEADER,
+        /** The client has made it up, and has marked it. */
+        CLIENT,
+        /** The user has chosen it. */
+        USER
+    }
+
     /** A command in an envelope over HTTP. */
     private static final class EnvelopeCall extends HttpCommandCall {
         private final String requestId;
-        private final boolean hasClientRequestId;
+        private final IdOrigin origin;
         private final JsonObjectReader payload;
         private boolean deferred;
 
-        /** @param hasClientRequestId whether the client has chosen the request id */
-        EnvelopeCall(
-                HttpServerExchange exchange, String requestId, boolean hasClientRequestId, JsonObjectReader payload) {
+        EnvelopeCall(HttpServerExchange exchange, String requestId, IdOrigin origin, JsonObjectReader payload) {
             super(exchange, 0);
             this.requestId = requestId;
-            this.hasClientRequestId = hasClientRequestId;
+            this.origin = origin;
             this.payload = payload;
         }
 
@@ -124,7 +134,15 @@ public final class CommandEnvelopeRoutes {
 
         @Override
         public OperationRequester requester() {
-            return CommandEnvelope.requester(hasClientRequestId ? requestId : "", payload, exchange.requester());
+            OperationRequester headers = exchange.requester();
+            if (origin == IdOrigin.USER) {
+                return CommandEnvelope.requester(requestId, payload, headers);
+            }
+            // A member of version 1.1 copies the envelope's id into X-Request-Id when it forwards the request.
+            boolean isCopied = origin == IdOrigin.CLIENT && headers.requestId().equals(requestId);
+            return isCopied || headers.requestId().isEmpty()
+                    ? CommandEnvelope.requesterFromArguments(payload, new OperationRequester("", headers.userId()))
+                    : CommandEnvelope.requester(null, payload, headers);
         }
     }
 }
