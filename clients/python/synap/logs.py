@@ -12,6 +12,10 @@ class Logs:
     def __init__(self, call: Caller) -> None:
         self._call = call
 
+    def create_project(self, project: str, **settings: object) -> bool:
+        """Creates a project and returns True. A project that exists, or that can be restored, stays as it is."""
+        return self._call.unless("PROJECT_EXISTS", "logs.create_project", id=project, **settings) is not None
+
     def send(self, project: str, lines: Iterable[str | Mapping[str, object]], *, source: str | None = None) -> Ingested:
         """Sends lines of text, or objects, to a project. It returns when they are on disk."""
         several("lines", lines)

@@ -193,13 +193,19 @@ class MessageTest(ClientTest):
         self.assertEqual([each.member for each in self.client.presence.list(self.name)], ["ann", "bob"])
 
     def test_log_lines_reach_a_tail(self) -> None:
-        self.client.command("logs.create_project", id="python", name="Python")
+        self.assertEqual([self.client.logs.create_project("python", name="Python") for _ in range(2)], [True, False])
         tail = self.client.subscribe("logs.subscribe", project="python", from_="first")
         self.assertEqual(self.client.logs.send("python", ["one", {"level": "warn", "msg": "two"}]).accepted, 2)
         self.assertEqual([take(tail, dict)["record"]["message"] for _ in range(2)], ["one", "two"])
 
 
 class RequestTest(ClientTest):
+    def test_only_a_chosen_request_id_becomes_data(self) -> None:
+        self.client.jobs.create_type("ids")
+        run = self.client.jobs.run("ids")
+        self.assertEqual(run.correlation_id, run.id)
+        self.assertEqual(self.client.command("jobs.run", type="ids", request_id="chosen")["correlation_id"], "chosen")
+
     def test_wrong_input_leaves_the_connection_open(self) -> None:
         self.client.connect()
         states: list[str] = []

@@ -1,6 +1,6 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
-import { camel, only } from './fields.js';
+import { camel, only, orIf } from './fields.js';
 import type { Handler, SubscribeOptions, Subscription } from './subscription.js';
 
 export interface LogReceipt {
@@ -44,6 +44,12 @@ export class Logs {
 
   constructor(synap: SynapCore) {
     this.#synap = synap;
+  }
+
+  /** Returns whether it was created. A project that exists, or that can be restored, stays as it is. */
+  createProject(id: string, settings: { name?: string } = {}, call?: CommandOptions): Promise<boolean> {
+    const created = this.#synap.command('logs.create_project', { ...settings, id }, call);
+    return created.then(() => true, orIf('PROJECT_EXISTS', false));
   }
 
   /** Adds lines of text, or objects as JSON lines. It is not repeated after a lost connection. */

@@ -129,12 +129,20 @@ test('a rate limit counts', async () => {
 
 test('log lines reach a filtered tail', async () => {
   const [synap, project] = [client(), name()];
-  await synap.command('logs.create_project', { name: project });
+  expect([await synap.logs.createProject(project), await synap.logs.createProject(project)]).toEqual([true, false]);
   const seen: LogRecord[] = [];
   await synap.logs.tail(project, (record) => seen.push(record), { filter: { level__gte: 'warn' }, credit: 1 }).ready;
   const lines = ['info', 'error', 'warn'].map((level) => ({ level, message: `it is ${level}` }));
   expect(await synap.logs.send(project, lines, { source: 'shop' })).toMatchObject({ accepted: 3 });
   await expect.poll(() => seen).toMatchObject([{ message: 'it is error', source: 'shop' }, { level: 'warn' }]);
+});
+
+test.each(['websocket', 'http'] as const)('only a chosen request id becomes data over %s', async (transport) => {
+  const [synap, type] = [client({ transport }), name()];
+  await synap.jobs.createType(type);
+  const run = await synap.jobs.run(type);
+  expect(run.correlationId).toBe(run.id);
+  expect(await synap.command('jobs.run', { type, request_id: 'chosen' })).toMatchObject({ correlation_id: 'chosen' });
 });
 
 test('HTTP requests encode names, and refuse those that fetch would resolve', async () => {

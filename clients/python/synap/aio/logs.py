@@ -19,6 +19,10 @@ class AsyncLogs:
     def __init__(self, call: AsyncCaller) -> None:
         self._call = call
 
+    async def create_project(self, project: str, **settings: object) -> bool:
+        """Creates a project and returns True. A project that exists, or that can be restored, stays as it is."""
+        return await self._call.unless("PROJECT_EXISTS", "logs.create_project", id=project, **settings) is not None
+
     async def send(
         self, project: str, lines: Iterable[str | Mapping[str, object]], *, source: str | None = None
     ) -> Ingested:

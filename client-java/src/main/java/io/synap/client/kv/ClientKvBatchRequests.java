@@ -1,7 +1,6 @@
 package io.synap.client.kv;
 
 import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -140,26 +139,11 @@ final class ClientKvBatchRequests<V> {
     }
 
     private static <T> CompletionStage<T> recoverFromVersionMismatch(T fallback, CompletionStage<T> call) {
-        return recover(fallback, ErrorCode.VERSION_MISMATCH, call);
+        return Caller.recover(fallback, ErrorCode.VERSION_MISMATCH, call);
     }
 
     static CompletionStage<Boolean> falseIfKeyExists(CompletionStage<Boolean> call) {
-        return recover(/* fallback= */ false, ErrorCode.KEY_EXISTS, call);
-    }
-
-    /** Recovers from the expected error with a fallback result. */
-    private static <T> CompletionStage<T> recover(T fallback, ErrorCode expected, CompletionStage<T> call) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        var unused = call.whenComplete((response, failed) -> {
-            if (failed == null) {
-                result.complete(response);
-            } else if (Caller.cause(failed) instanceof SynapClientException clientError && clientError.is(expected)) {
-                result.complete(fallback);
-            } else {
-                result.completeExceptionally(Caller.cause(failed));
-            }
-        });
-        return result;
+        return Caller.recover(/* fallback= */ false, ErrorCode.KEY_EXISTS, call);
     }
 
     static Expiry decodeExpiry(Value response) {

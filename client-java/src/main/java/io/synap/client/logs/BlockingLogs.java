@@ -28,6 +28,11 @@ public final class BlockingLogs {
         return Caller.await(logs.createProject(id));
     }
 
+    /** See {@link Logs#getOrCreateProject}. */
+    public boolean getOrCreateProject(String id) {
+        return Caller.await(logs.getOrCreateProject(id));
+    }
+
     /** Returns a project by its id. */
     public LogProject project(String id) {
         return Caller.await(logs.project(id));

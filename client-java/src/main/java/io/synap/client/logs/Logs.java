@@ -13,6 +13,7 @@ import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Utf8Text;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -92,6 +93,14 @@ public final class Logs {
     /** Creates a project with the default settings. Fails with PROJECT_EXISTS if it exists. */
     public CompletionStage<LogProject> createProject(String id) {
         return call(CREATE_PROJECT, Arguments.none().text("id", id), LogProject::read);
+    }
+
+    /**
+     * Creates a project if it does not exist; returns whether it was created. An existing project stays as it is, and so
+     * does a deleted one that can be restored.
+     */
+    public CompletionStage<Boolean> getOrCreateProject(String id) {
+        return Caller.created(ErrorCode.PROJECT_EXISTS, createProject(id));
     }
 
     public CompletionStage<LogProject> project(String id) {

@@ -27,6 +27,11 @@ public final class BlockingGroups {
         Caller.await(groups.create(group, settings));
     }
 
+    /** See {@link Groups#getOrCreate}. */
+    public boolean getOrCreate(String group, GroupSettings settings) {
+        return Caller.await(groups.getOrCreate(group, settings));
+    }
+
     /** See {@link Groups#delete}. */
     public void delete(String group) {
         Caller.await(groups.delete(group));

@@ -34,6 +34,21 @@ public final class BlockingTopics<T> {
         Caller.await(topics.create(topic, partitions, settings, memoryBytes));
     }
 
+    /** See {@link Topics#getOrCreate(String, int)}. */
+    public boolean getOrCreate(String topic, int partitions) {
+        return Caller.await(topics.getOrCreate(topic, partitions));
+    }
+
+    /** See {@link Topics#getOrCreate(String, int, RoomSettings)}. */
+    public boolean getOrCreate(String topic, int partitions, RoomSettings settings) {
+        return Caller.await(topics.getOrCreate(topic, partitions, settings));
+    }
+
+    /** See {@link Topics#getOrCreate(String, int, RoomSettings, long)}. */
+    public boolean getOrCreate(String topic, int partitions, RoomSettings settings, long memoryBytes) {
+        return Caller.await(topics.getOrCreate(topic, partitions, settings, memoryBytes));
+    }
+
     /** See {@link Topics#growTo}. */
     public void growTo(String topic, int partitions) {
         Caller.await(topics.growTo(topic, partitions));

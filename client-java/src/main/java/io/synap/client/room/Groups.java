@@ -4,6 +4,7 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +54,11 @@ public final class Groups {
                 .text("strategy", settings.strategy().text());
         settings.sessionTimeout().ifPresent(timeout -> arguments.integer("session_timeout_ms", timeout.toMillis()));
         return caller.call(ClientRoomCommands.GROUP_CREATE, arguments, ClientRoomCommands.DONE);
+    }
+
+    /** Creates a group if it does not exist; returns whether it was created. An existing group stays as it is. */
+    public CompletionStage<Boolean> getOrCreate(String group, GroupSettings settings) {
+        return Caller.created(ErrorCode.GROUP_EXISTS, create(group, settings));
     }
 
     /** Removes a group with its offsets. Fails with GROUP_NOT_FOUND if it does not exist. */

@@ -65,9 +65,9 @@ public final class SharedGroup<T> {
     }
 
     /**
-     * Creates the group, which starts to read at this position. Fails with GROUP_EXISTS if an exclusive group has this
-     * name, and with INVALID_ARGUMENT if a shared group has it. Both {@link From#last} and {@link From#next} skip all
-     * existing events.
+     * Creates the group, which starts to read at this position, or changes the settings of an existing one, which keeps
+     * its position. Fails with GROUP_EXISTS if an exclusive group has this name. Both {@link From#last} and
+     * {@link From#next} skip all existing events.
      */
     public CompletionStage<SharedGroupInfo> create(From from, SharedGroupSettings settings) {
         if (from.cursor().isPresent()) {
@@ -76,7 +76,7 @@ public final class SharedGroup<T> {
         // For a group, the server calls the end of the room "last".
         String position = from.place().equals("next") ? "last" : from.place();
         return caller.call(
-                Command.once(ClientRoomCommands.SHARED_CREATE.name()),
+                ClientRoomCommands.SHARED_CREATE,
                 settings.addTo(groupArguments.copy()).text("from", position),
                 SharedGroup::info);
     }

@@ -4,6 +4,7 @@ import io.synap.client.codec.Codec;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -65,6 +66,21 @@ public final class Topics<T> {
                 ClientRoomCommands.TOPIC_CREATE,
                 settings.addTo(topicArguments(topic, partitions), memoryBytes),
                 ClientRoomCommands.DONE);
+    }
+
+    /** Creates a topic if it does not exist; returns whether it was created. An existing topic stays as it is. */
+    public CompletionStage<Boolean> getOrCreate(String topic, int partitions) {
+        return getOrCreate(topic, partitions, RoomSettings.unchanged());
+    }
+
+    /** Like {@link #getOrCreate(String, int)}, with the retention settings of each partition. */
+    public CompletionStage<Boolean> getOrCreate(String topic, int partitions, RoomSettings settings) {
+        return Caller.created(ErrorCode.TOPIC_EXISTS, create(topic, partitions, settings));
+    }
+
+    /** Like {@link #getOrCreate(String, int)}, with {@linkplain #create(String, int, RoomSettings, long) history}. */
+    public CompletionStage<Boolean> getOrCreate(String topic, int partitions, RoomSettings settings, long memoryBytes) {
+        return Caller.created(ErrorCode.TOPIC_EXISTS, create(topic, partitions, settings, memoryBytes));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
+import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -123,6 +124,26 @@ public final class Caller {
     /** Sends a call and decodes the whole response. */
     public CompletionStage<Value> call(Command command, Arguments arguments) {
         return call(command, arguments, WireValue::tree);
+    }
+
+    /** Recovers from the expected error with a fallback result. */
+    public static <T> CompletionStage<T> recover(T fallback, ErrorCode expected, CompletionStage<T> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        var unused = call.whenComplete((response, failed) -> {
+            if (failed == null) {
+                result.complete(response);
+            } else if (cause(failed) instanceof SynapClientException clientError && clientError.is(expected)) {
+                result.complete(fallback);
+            } else {
+                result.completeExceptionally(cause(failed));
+            }
+        });
+        return result;
+    }
+
+    /** Returns whether a call has created something: false if it has failed with the error {@code exists}. */
+    public static CompletionStage<Boolean> created(ErrorCode exists, CompletionStage<?> creation) {
+        return recover(/* fallback= */ false, exists, creation.thenApply(result -> true));
     }
 
     /** The original exception of a failed stage, without the wrapper that dependent stages add. */

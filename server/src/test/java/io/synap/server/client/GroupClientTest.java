@@ -89,6 +89,28 @@ final class GroupClientTest {
     }
 
     @Test
+    void repeatedDeclarationsKeepThePositionOfAGroup() {
+        BlockingSharedGroup<String> group = group("declared", 2);
+        group.ack(group.receive("c1", 1, Duration.ZERO).getFirst());
+        for (From from : List.of(From.first(), From.next())) {
+            SharedGroupInfo again =
+                    group.create(from, SharedGroupSettings.unchanged().maxDeliveries(7));
+            assertThat(again.settings().maxDeliveries()).contains(7);
+            assertThat(again.consumerLag()).isEqualTo(1);
+        }
+
+        for (boolean isFirst : List.of(true, false)) {
+            assertThat(client.topics().blocking().getOrCreate("declared-topic", 2))
+                    .isEqualTo(isFirst);
+            assertThat(client.groups().blocking().getOrCreate("declared", GroupSettings.ofTopic("declared-topic")))
+                    .isEqualTo(isFirst);
+        }
+        assertThat(refusal(() -> client.groups().blocking().getOrCreate("orphan", GroupSettings.ofTopic("missing"))))
+                .isEqualTo(ErrorCode.TOPIC_NOT_FOUND.name());
+        client.groups().blocking().delete("declared");
+    }
+
+    @Test
     void ackClearsPendingEventAndSecondAckFails() {
         BlockingSharedGroup<String> group = group("acked", 2);
         List<GroupDelivery<String>> received = group.receive("c1", 10, Duration.ZERO);

@@ -66,6 +66,7 @@ final class LogClientTest {
         BlockingLogs logs = logs(embedded);
         String project = LogServerFixture.newId();
         LogProject created = logs.createProject(project);
+        assertThat(logs.getOrCreateProject(project)).isFalse();
         assertThat(logs.project(project)).isEqualTo(created);
         assertThat(logs.projects(ALL.where("id", project))).containsExactly(created);
         List<String> orders =

@@ -313,6 +313,7 @@ final class RoomClientTest {
         topics.create("orders", 3, RoomSettings.unchanged().keepEvents(100));
         assertThat(topics.list()).contains("orders");
         assertThat(refusal(() -> topics.create("orders", 3))).isEqualTo(ErrorCode.TOPIC_EXISTS.name());
+        assertThat(topics.getOrCreate("orders", 3)).isFalse();
 
         List<PublishedToTopic> published = new ArrayList<>();
         for (int i = 0; i < 10; i++) {

@@ -246,7 +246,7 @@ public final class SharedGroupDescriptors {
             .takes(optional(
                     TYPE,
                     FROM.about("Where a new group starts: first, last (only new events), an offset, a stream id, or a"
-                            + " time."),
+                            + " time. An existing group keeps its position."),
                     StreamDescriptors.FROM_MS,
                     SHARED_GROUP_SETTINGS,
                     STRATEGY,

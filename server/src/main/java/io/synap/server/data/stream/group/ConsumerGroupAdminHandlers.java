@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.group;
 
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.command.CommonCommandFields;
@@ -15,7 +16,6 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.SharedGroupDescriptors;
-import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.server.data.stream.event.StreamPageStart;
 import java.nio.charset.StandardCharsets;
@@ -111,36 +111,39 @@ public final class ConsumerGroupAdminHandlers {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
         adapter.requireLogCapacity(CONFIG_LOG_BYTES);
-        if (sharedExists) {
+        // A program declares its group at each start, so the position is checked, but never moves an existing group.
+        StreamPageStart from = StreamPageStart.of(fields, /* reverse= */ false);
+        boolean created = !sharedExists && create(fields, from);
+        if (!created) {
             configure(fields);
-        } else {
-            create(fields);
         }
-        call.created(!sharedExists);
+        call.created(created);
         writeSharedGroupStatus(call);
     }
 
     private void configure(JsonObjectReader fields) {
-        if (fields.has(StreamDescriptors.FROM) || fields.has(StreamDescriptors.FROM_MS)) {
-            throw JsonObjectReader.invalid("'from' is for a new group");
-        }
         Config config = SharedGroupSettingsJson.read(fields, adapter.withGroup(SharedConsumerGroup::config));
         OperationOutcomes.checked(adapter.groupService().configure(adapter.room(), adapter.group, config));
     }
 
-    private void create(JsonObjectReader fields) {
+    /** Returns false if a request on another event loop has just created the group. */
+    private boolean create(JsonObjectReader fields, StreamPageStart from) {
         Config defaults =
                 SharedGroupSettingsJson.defaults(adapter.groupService().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, defaults);
-        Start start = start(fields);
+        Start start = start(from);
         // -1 means that the number of entries read is unknown.
-        OperationOutcomes.checked(adapter.groupService()
-                .create(adapter.room(), adapter.group, config, start, -1, /* createRoom= */ false));
+        OperationOutcome outcome = adapter.groupService()
+                .create(adapter.room(), adapter.group, config, start, -1, /* createRoom= */ false);
+        if (outcome.rejection() == ErrorCode.GROUP_EXISTS) {
+            return false;
+        }
+        OperationOutcomes.checked(outcome);
+        return true;
     }
 
-    private Start start(JsonObjectReader fields) {
-        StreamPageStart start = StreamPageStart.of(fields, /* reverse= */ false)
-                .inNodeTime(adapter.groupService().access());
+    private Start start(StreamPageStart from) {
+        StreamPageStart start = from.inNodeTime(adapter.groupService().access());
         if (start.equals(StreamPageStart.FIRST)) {
             return new Start.First();
         }

@@ -56,21 +56,32 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
             }
         }
         Bytes name = TopicArgumentReader.requireUtf8(group, "group");
-        ExclusiveGroupState existing = groups.find(name);
-        if (existing == null) {
-            argumentReader.ensureLogCapacity(0);
+        boolean created = groups.find(name) == null && create(name, Bytes.of(room), fields);
+        if (!created) {
+            requireSameSettings(groups.get(name), Bytes.of(room), fields);
+        }
+        call.created(created);
+        get(call, group);
+    }
+
+    /** Returns false if a request on another event loop has just created the group. */
+    private boolean create(Bytes name, Bytes room, JsonObjectReader fields) {
+        argumentReader.ensureLogCapacity(0);
+        try {
             groups.create(
                     name,
                     Source.ROOM,
-                    Bytes.of(room),
+                    room,
                     0,
                     ExclusiveGroupHandlers.readStrategy(fields),
                     ExclusiveGroupHandlers.readSessionTimeoutMillis(fields));
-        } else {
-            requireSameSettings(existing, Bytes.of(room), fields);
+            return true;
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.GROUP_EXISTS) {
+                throw e;
+            }
+            return false;
         }
-        call.created(existing == null);
-        get(call, group);
     }
 
     private static void requireSameSettings(ExclusiveGroupState existing, Bytes room, JsonObjectReader fields) {
