@@ -30,7 +30,8 @@ import org.junit.jupiter.api.TestInstance;
  * <p>The recipes, the guides and the pages of the clients run from top to bottom, each on an empty server. A block whose
  * first line is a comment with a file name is saved as that file. Any other program in TypeScript or Python is executed,
  * and must print what the comments behind its {@code print} calls say. Commands after {@code $} must print the lines below
- * them. {@link MarkdownCodeBlock} has the marks for exceptions.
+ * them. {@link MarkdownCodeBlock} has the marks for exceptions. At the end of a page its programs run again, because a
+ * user's program starts more than once. {@link JavaExampleRunner} says which examples in Java run.
  */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -163,9 +164,16 @@ final class ExamplesIT {
                 commands.contains("-p " + REDIS_PORT) ? Optional.of(startRedis(terminal.shell())) : Optional.empty();
         try {
             blocks.forEach(terminal::type);
+            blocks.forEach(terminal::repeatPrograms);
         } finally {
             redis.ifPresent(process -> process.destroyForcibly().onExit().join());
         }
+    }
+
+    @Test
+    void javaExamplesRunTwice() throws Exception {
+        server.empty();
+        JavaExampleRunner.runTwice(Files.createDirectories(folder.resolve("java")), server.httpPort());
     }
 
     private Process startRedis(BashRunner shell) throws IOException {
@@ -181,8 +189,11 @@ final class ExamplesIT {
     @Test
     void checkerDetectsWrongOutputAndFailingExamples() {
         CheckoutProcessRunner.require("python3");
-        for (String wrong :
-                List.of("```\n$ echo one\ntwo\n```", "```python\nprint(1)  # 2\n```", "```python\nexit(1)\n```")) {
+        for (String wrong : List.of(
+                "```\n$ echo one\ntwo\n```",
+                "```python\nprint(1)  # 2\n```",
+                "```python\nexit(1)\n```",
+                "```python\nopen('created-once', 'x')\n```")) {
 
             MarkdownPage page = MarkdownPage.of("wrong", wrong);
             assertThatThrownBy(() -> {

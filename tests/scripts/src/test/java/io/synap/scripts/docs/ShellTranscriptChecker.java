@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.synap.scripts.CheckoutProcessRunner;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Runs the commands of a page, and compares their output. Immutable.
@@ -14,6 +15,7 @@ import java.util.regex.Pattern;
  */
 record ShellTranscriptChecker(BashRunner shell, Map<Integer, Integer> ports) {
     private static final Pattern NUMBER = Pattern.compile("\\b[1-9]\\d{3,4}\\b");
+    private static final Pattern PROGRAM_START = Pattern.compile("^(node|python3) [\\w-]+\\.(ts|py)\\b");
     /** redis-cli prints as on a terminal. Node.js 20 needs a flag for WebSockets, and the compiled form of TypeScript. */
     private static final String FUNCTIONS = """
         redis-cli() { command redis-cli --no-raw "$@"; }
@@ -29,17 +31,31 @@ record ShellTranscriptChecker(BashRunner shell, Map<Integer, Integer> ports) {
 
     void type(MarkdownCodeBlock block) {
         if (block.isProgram()) {
-            CheckoutProcessRunner.ProcessResult ended = shell.run(FUNCTIONS
-                    + (block.is("ts") ? "node " : "python3 ")
-                    + block.fileName().orElseThrow());
-            assertThat(ended.status())
-                    .as("%s has printed:%n%s", block.place(), ended.printed())
-                    .isZero();
+            String printed = succeed(block.place(), startCommand(block));
             if (!block.announced().isEmpty()) {
-                assertThat(ended.printed().lines()).as(block.place()).containsSubsequence(block.announced());
+                assertThat(printed.lines()).as(block.place()).containsSubsequence(block.announced());
             }
         }
         block.typed().forEach(each -> type(block, each));
+    }
+
+    /** Starts the block's programs again. They must succeed, but their output depends on what the first run has left. */
+    void repeatPrograms(MarkdownCodeBlock block) {
+        Stream<String> typed = block.typed().stream().map(MarkdownCodeBlock.Typed::command);
+        (block.isProgram() ? Stream.of(startCommand(block)) : typed.filter(PROGRAM_START.asPredicate()))
+                .forEach(command -> succeed(block.place() + " at its second start", withPorts(command)));
+    }
+
+    private static String startCommand(MarkdownCodeBlock program) {
+        return (program.is("ts") ? "node " : "python3 ") + program.fileName().orElseThrow();
+    }
+
+    private String succeed(String place, String command) {
+        CheckoutProcessRunner.ProcessResult ended = shell.run(FUNCTIONS + command);
+        assertThat(ended.status())
+                .as("%s has printed:%n%s", place, ended.printed())
+                .isZero();
+        return ended.printed();
     }
 
     void type(MarkdownCodeBlock block, MarkdownCodeBlock.Typed typed) {
