@@ -1,4 +1,4 @@
-"""Installs a client and its adapter into a folder outside the checkout. Each function returns the adapter's command."""
+"""Installs a client and a program into a folder outside the checkout. Each function returns the program's command."""
 
 import os
 import re
@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 from scenario import Failure
 from servers import CHECKOUT
@@ -17,6 +18,18 @@ const compilerOptions = { module: 'es2022', target: 'es2022' };
 const text = require('node:fs').readFileSync(source, 'utf8');
 console.log(require(typescript).transpileModule(text, { compilerOptions }).outputText);
 """
+
+
+class Program(NamedTuple):
+    """Its class or file among the tests of each client."""
+
+    java: str
+    typescript: str
+    python: str
+
+
+ADAPTER = Program("ConformanceAdapter", "conformance-adapter.ts", "conformance_adapter.py")
+JOB_TRIAL_WORKER = Program("JobTrialWorker", "job-trial-worker.ts", "job_trial_worker.py")
 
 
 def call(*command: str | Path, folder: Path, **environment: str) -> str:
@@ -44,7 +57,7 @@ def _jdk() -> Path:
     raise Failure("found no JDK 17; set ADAPTER_JAVA_HOME to a JDK 17 or later")
 
 
-def java(folder: Path, origin: str) -> list[str]:
+def java(folder: Path, origin: str, program: Program = ADAPTER) -> list[str]:
     """Maven installs nothing from Git, so that origin uses the jars too."""
     home = _jdk()
     libraries = CHECKOUT / "server/target/lib"
@@ -59,10 +72,10 @@ def java(folder: Path, origin: str) -> list[str]:
     quick = "-XX:TieredStopAtLevel=1"
     options = (f"-J{quick}", "-proc:none", "-encoding", "UTF-8")
     call(f"{home}/bin/javac", *options, "-cp", class_path, "-d", folder, *sources, folder=folder)
-    return [f"{home}/bin/java", quick, "-XX:+UseSerialGC", "-cp", class_path, "io.synap.conformance.ConformanceAdapter"]
+    return [f"{home}/bin/java", quick, "-XX:+UseSerialGC", "-cp", class_path, f"io.synap.conformance.{program.java}"]
 
 
-def typescript(folder: Path, origin: str) -> list[str]:
+def typescript(folder: Path, origin: str, program: Program = ADAPTER) -> list[str]:
     """npm cannot install a subfolder of a Git repository, so that origin uses the tarball too."""
     project = CHECKOUT / "clients/typescript"
     (folder / "package.json").write_text('{"type": "module"}')
@@ -73,13 +86,13 @@ def typescript(folder: Path, origin: str) -> list[str]:
         call("npm", "pack", *_NPM_OPTIONS, "--pack-destination", folder, folder=_copy_sources(project, folder))
         shutil.rmtree(folder / "sources")
         call("npm", "install", *_NPM_OPTIONS, *folder.glob("*.tgz"), folder=folder)
-    compiler, source = project / "node_modules/typescript", project / "test/conformance-adapter.ts"
+    compiler, source = project / "node_modules/typescript", project / "test" / program.typescript
     (folder / "adapter.js").write_text(call("node", "-e", _TRANSPILE, compiler, source, folder=folder), "utf-8")
     has_websocket = call("node", "-p", "typeof WebSocket", folder=folder).strip() == "function"
     return ["node", *([] if has_websocket else ["--experimental-websocket"]), str(folder / "adapter.js")]
 
 
-def python(folder: Path, origin: str) -> list[str]:
+def python(folder: Path, origin: str, program: Program = ADAPTER) -> list[str]:
     project = CHECKOUT / "clients/python"
     pip = (sys.executable, "-m", "pip", "--disable-pip-version-check", "--no-cache-dir")
     offline = ("--no-index", "--no-build-isolation")
@@ -93,4 +106,4 @@ def python(folder: Path, origin: str) -> list[str]:
         address = f"git+{CHECKOUT.as_uri()}#subdirectory=clients/python"
         call(*pip, "install", *offline, "--target", folder, address, folder=folder)
     # Without site-packages, the client can import only the standard library.
-    return [sys.executable, "-B", "-S", "-E", str(shutil.copy(project / "tests/conformance_adapter.py", folder))]
+    return [sys.executable, "-B", "-S", "-E", str(shutil.copy(project / "tests" / program.python, folder))]
