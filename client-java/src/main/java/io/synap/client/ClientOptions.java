@@ -198,6 +198,10 @@ public final class ClientOptions {
         return executor;
     }
 
+    int callsInFlightMax() {
+        return inFlightMax;
+    }
+
     WebSocketOptions webSocket() {
         return new WebSocketOptions(
                 endpoints(),

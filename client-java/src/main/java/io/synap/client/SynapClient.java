@@ -11,6 +11,8 @@ import io.synap.client.collection.RedisCalls;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.job.JobCallLimits;
+import io.synap.client.job.Jobs;
 import io.synap.client.kv.Kv;
 import io.synap.client.limit.Limits;
 import io.synap.client.live.LivePublisher;
@@ -52,16 +54,19 @@ public final class SynapClient implements AutoCloseable {
 
     private final Caller caller;
     private final Executor executor;
+    private final JobCallLimits jobCallLimits;
 
     private SynapClient(Transport transport, ClientOptions options) {
         this.caller = new Caller(
                 ObservedTransport.around(transport, options.observers()), options.deadline(), options.observers());
         this.executor = options.executor();
+        this.jobCallLimits = new JobCallLimits(options.callsInFlightMax());
     }
 
-    private SynapClient(Caller caller, Executor executor) {
+    private SynapClient(Caller caller, SynapClient original) {
         this.caller = caller;
-        this.executor = executor;
+        this.executor = original.executor;
+        this.jobCallLimits = original.jobCallLimits;
     }
 
     /** Connects to a server on this machine, at the default port. The client connects in the background. */
@@ -93,7 +98,7 @@ public final class SynapClient implements AutoCloseable {
 
     /** Returns a view of this client with a different call deadline. Closing either closes both. */
     public SynapClient within(Duration deadline) {
-        return new SynapClient(caller.within(ClientOptions.requirePositive("deadline", deadline)), executor);
+        return new SynapClient(caller.within(ClientOptions.requirePositive("deadline", deadline)), this);
     }
 
     /**
@@ -104,7 +109,7 @@ public final class SynapClient implements AutoCloseable {
      * }</pre>
      */
     public SynapClient durable(Durability durability) {
-        return new SynapClient(caller.durable(Objects.requireNonNull(durability, "durability")), executor);
+        return new SynapClient(caller.durable(Objects.requireNonNull(durability, "durability")), this);
     }
 
     /** Returns the key-value API for string values. */
@@ -220,6 +225,21 @@ public final class SynapClient implements AutoCloseable {
     /** Returns the queue API for messages of the codec's type. */
     public <T> Queues<T> queues(Codec<T> codec) {
         return new Queues<>(caller, executor, codec);
+    }
+
+    /** Returns the job API whose payloads and results are JSON documents as text. */
+    public Jobs<String, String> jobs() {
+        return jobs(Codec.text());
+    }
+
+    /** Returns the job API for payloads of the codec's type, which must encode JSON. Results are JSON documents as text. */
+    public <P> Jobs<P, String> jobs(Codec<P> payloads) {
+        return jobs(payloads, Codec.text());
+    }
+
+    /** Returns the job API for payloads and results of the codecs' types. Both must encode JSON. */
+    public <P, R> Jobs<P, R> jobs(Codec<P> payloads, Codec<R> results) {
+        return new Jobs<>(caller, executor, jobCallLimits, payloads, results);
     }
 
     /**

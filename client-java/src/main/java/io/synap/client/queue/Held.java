@@ -1,5 +1,7 @@
 package io.synap.client.queue;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The state of a queue message that a worker has received but not yet acked or nacked. Guarded by the lock of
  * {@link InHand}, which tracks all such messages of the worker.
@@ -35,6 +37,8 @@ final class Held<T> {
      * redelivery.
      */
     boolean isFailureCounted;
+    /** Replaces {@code queue.ack}; null for a plain message. Set before the handler ends, and read without the lock. */
+    volatile LeasedMessage.@Nullable Acknowledgement acknowledgement;
 
     Held(Delivery<T> delivery, long leaseEndsNanos) {
         this.delivery = delivery;

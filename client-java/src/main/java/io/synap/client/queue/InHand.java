@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a queue worker's in-flight messages. The state survives reconnects, so that this worker does not process a
@@ -31,10 +32,10 @@ final class InHand<T> {
     // The tracked messages by ID. A message goes from WAITING (for a handler) through RUNNING and DONE (ack pending) to
     // OVER (removed or replaced). All mutable state, including that of the messages, is guarded by this.
     private final Map<Long, Held<T>> inFlight = new HashMap<>();
-    /** The publish times of processed messages whose ack was refused, by message ID. */
-    private final Map<Long, Long> processedUnacked = new LinkedHashMap<>() {
+    /** The processed messages whose ack was refused, by message ID. */
+    private final Map<Long, Processed> processedUnacked = new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Long> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Long, Processed> eldest) {
             return size() > PROCESSED_UNACKED_MAX;
         }
     };
@@ -43,6 +44,8 @@ final class InHand<T> {
     private boolean hasUnverifiedLeases;
 
     private boolean closed;
+
+    private record Processed(long publishedMillis, LeasedMessage.@Nullable Acknowledgement acknowledgement) {}
 
     /** @param leaseMax the running time after which a handler is considered hung */
     InHand(Duration leaseMax) {
@@ -59,8 +62,8 @@ final class InHand<T> {
         /** A handler is processing the message. */
         record AtWork<T>() implements Arrival<T> {}
 
-        /** The message was already processed. */
-        record Handled<T>() implements Arrival<T> {}
+        /** The message was already processed, so the item only needs its ack. */
+        record Handled<T>(Held<T> item) implements Arrival<T> {}
     }
 
     /**
@@ -82,11 +85,12 @@ final class InHand<T> {
             }
             existing.state = Held.State.OVER;
         }
-        Long publishedMillis = processedUnacked.remove(id);
-        if (publishedMillis != null && publishedMillis == delivery.received().publishedMillis) {
-            return new Arrival.Handled<>();
-        }
         Held<T> item = new Held<>(delivery, leaseEndsNanos);
+        Processed processed = processedUnacked.remove(id);
+        if (processed != null && processed.publishedMillis == delivery.received().publishedMillis) {
+            item.acknowledgement = processed.acknowledgement;
+            return new Arrival.Handled<>(item);
+        }
         inFlight.put(id, item);
         return new Arrival.New<>(item);
     }
@@ -137,6 +141,11 @@ final class InHand<T> {
         return true;
     }
 
+    /** Finds the message of a running handler; empty if it has been released or replaced since the handler started. */
+    synchronized Optional<Held<T>> find(Delivery<T> delivery) {
+        return Optional.ofNullable(inFlight.get(delivery.messageId())).filter(item -> item.delivery.equals(delivery));
+    }
+
     /** Marks the message as processed; returns the receipt for the ack. */
     synchronized String markProcessed(Held<T> item) {
         item.state = Held.State.DONE;
@@ -161,7 +170,9 @@ final class InHand<T> {
         if (!item.receipt.equals(receipt)) {
             return Optional.of(item.receipt);
         }
-        processedUnacked.put(item.delivery.messageId(), item.delivery.received().publishedMillis);
+        processedUnacked.put(
+                item.delivery.messageId(),
+                new Processed(item.delivery.received().publishedMillis, item.acknowledgement));
         remove(item);
         return Optional.empty();
     }

@@ -5,11 +5,13 @@ import io.synap.client.callback.HandlerErrorText;
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Utf8Text;
 import io.synap.client.work.Batches;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.PostponeException;
 import io.synap.client.work.Settling;
 import io.synap.client.work.WorkerListener;
 import java.util.ArrayList;
@@ -17,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +47,9 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** The maximum number of concurrent ack requests. */
     private static final int ACK_CALLS_MAX = 4;
 
+    /** The maximum number of concurrent acks that are one request each, such as the results of jobs. */
+    private static final int SINGLE_ACK_CALLS_MAX = 256;
+
     /** The maximum number of concurrent nack and reject requests. */
     private static final int FAILURE_CALLS_MAX = 64;
 
@@ -70,6 +76,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private final InHand<T> inFlightTracker;
     private final Policy policy;
     private final Batches<Ack<T>> acks;
+    private final Batches<Ack<T>> singleAcks;
     private final Batches<NackOrReject<T>> nacksAndRejects;
 
     QueueAcknowledger(
@@ -79,6 +86,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         this.inFlightTracker = inFlightTracker;
         this.policy = policy;
         this.acks = new Batches<>(BATCH_MESSAGES_MAX, ACK_CALLS_MAX, OwnThreads.BACKGROUND, this::sendAcks);
+        this.singleAcks =
+                new Batches<>(1, SINGLE_ACK_CALLS_MAX, OwnThreads.BACKGROUND, one -> sendSingleAck(one.get(0)));
         this.nacksAndRejects =
                 new Batches<>(1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendNackOrReject(failed.get(0)));
     }
@@ -94,7 +103,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         if (items.size() == 1) {
             Held<T> item = items.get(0);
             if (!inFlightTracker.isFinished(item)) {
-                acks.add(new Ack<>(item, inFlightTracker.markProcessed(item)));
+                enqueue(new Ack<>(item, inFlightTracker.markProcessed(item)));
             }
             return;
         }
@@ -107,14 +116,37 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         acks.addAll(done);
     }
 
+    private void enqueue(Ack<T> ack) {
+        (ack.item.acknowledgement == null ? acks : singleAcks).add(ack);
+    }
+
+    private CompletionStage<?> sendSingleAck(Ack<T> ack) {
+        return Objects.requireNonNull(ack.item.acknowledgement)
+                .send(ack.receipt)
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        inFlightTracker.remove(ack.item);
+                        return;
+                    }
+                    Throwable reason = Caller.cause(failure);
+                    if (reason instanceof PermanentFailureException) {
+                        rejectAndReport(ack.item, reason);
+                    } else {
+                        onAckRefused(ack, reason, !isClientClosed(reason));
+                    }
+                });
+    }
+
+    private static boolean isClientClosed(Throwable failure) {
+        return failure instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
+    }
+
     private CompletionStage<?> sendAcks(List<Ack<T>> batch) {
         List<String> receipts = new ArrayList<>(batch.size());
         batch.forEach(each -> receipts.add(each.receipt));
         return call(ACK, Arguments.none(), receipts).handle((settlement, failure) -> {
             if (failure != null) {
-                boolean isClientClosed = failure instanceof SynapClientException clientError
-                        && clientError.is(ClientFault.CLIENT_CLOSED);
-                batch.forEach(each -> onAckRefused(each, failure, !isClientClosed));
+                batch.forEach(each -> onAckRefused(each, failure, !isClientClosed(failure)));
             } else if (settlement.isComplete()) {
                 inFlightTracker.removeAll(items(batch));
             } else {
@@ -150,16 +182,20 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private void onAckRefused(Ack<T> ack, Throwable reason, boolean mayRetry) {
         Optional<String> laterReceipt = inFlightTracker.onAckRefused(ack.item, ack.receipt);
         if (laterReceipt.isPresent() && mayRetry) {
-            acks.add(new Ack<>(ack.item, laterReceipt.get()));
+            enqueue(new Ack<>(ack.item, laterReceipt.get()));
         } else {
             policy.listener.notSettled(ack.item.delivery, reason);
         }
     }
 
     /** Acknowledges a message that was delivered again after it had been processed. */
-    void acknowledge(Delivery<T> delivery) {
-        Held<T> item = new Held<>(delivery, nextLeaseDeadlineNanos());
-        acks.add(new Ack<>(item, item.receipt));
+    void acknowledge(Held<T> item) {
+        enqueue(new Ack<>(item, item.delivery.receipt()));
+    }
+
+    @Override
+    public boolean isFailure(Throwable reason) {
+        return !(reason instanceof PostponeException);
     }
 
     /**
@@ -168,6 +204,14 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
      */
     @Override
     public void failed(List<Held<T>> items, Throwable reason) {
+        if (reason instanceof PostponeException postponement) {
+            release(
+                    items,
+                    Nack.released()
+                            .writeTo(Arguments.none())
+                            .integer("delay_ms", postponement.delay().toMillis()));
+            return;
+        }
         if (reason instanceof BatchFailureException batchFailure) {
             Set<Long> ids = new HashSet<>();
             batchFailure.failed().forEach(each -> ids.add(each.messageId()));
@@ -222,8 +266,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         }
     }
 
-    /** Rejects one message of a batch that the codec cannot decode; the others are processed. */
-    void rejectUndecodable(Held<T> item, SynapClientException reason) {
+    /** Rejects a message for a failure outside its handler: its payload is undecodable, or its result is refused. */
+    void rejectAndReport(Held<T> item, Throwable reason) {
         policy.listener.handlerFailed(List.of(item.delivery), reason);
         nackOrRejectAll(List.of(item), reason);
         inFlightTracker.remove(item);
@@ -245,10 +289,14 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** Releases messages that no handler has processed. */
     @Override
     public void unused(List<Held<T>> items) {
+        release(items, Nack.released().writeTo(Arguments.none()));
+    }
+
+    private void release(List<Held<T>> items, Arguments nack) {
         List<Held<T>> inFlight =
                 items.stream().filter(each -> !inFlightTracker.isFinished(each)).toList();
         for (List<Held<T>> batch : splitIntoBatches(inFlight)) {
-            nacksAndRejects.add(new NackOrReject<>(batch, NACK, Nack.released().writeTo(Arguments.none())));
+            nacksAndRejects.add(new NackOrReject<>(batch, NACK, nack));
         }
     }
 
@@ -308,7 +356,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** Completes when all queued acks, nacks and rejects have been answered. */
     @Override
     public CompletionStage<Void> settled() {
-        return acks.idle().thenCompose(done -> nacksAndRejects.idle());
+        return acks.idle().thenCompose(done -> singleAcks.idle()).thenCompose(done -> nacksAndRejects.idle());
     }
 
     private CompletionStage<Settlement> call(Command command, Arguments extraArguments, List<String> receipts) {

@@ -53,7 +53,7 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
             item.delivery.payload();
             return true;
         } catch (SynapClientException e) {
-            acknowledger.rejectUndecodable(item, e);
+            acknowledger.rejectAndReport(item, e);
             return false;
         }
     }

@@ -235,9 +235,9 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                 // The redelivery of a message that a handler already has needs no action.
                 if (arrival instanceof InHand.Arrival.New<T> first) {
                     items.add(first.item());
-                } else if (arrival instanceof InHand.Arrival.Handled<T>) {
+                } else if (arrival instanceof InHand.Arrival.Handled<T> handled) {
                     // This is a redelivery of a message that was processed, so only the ack is missing.
-                    acknowledger.acknowledge(delivery);
+                    acknowledger.acknowledge(handled.item());
                 }
             }
             boolean shouldRelease;

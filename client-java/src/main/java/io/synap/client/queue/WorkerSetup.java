@@ -5,12 +5,14 @@ import io.synap.client.work.GuardedListener;
 import io.synap.client.work.Handler;
 import io.synap.client.work.ObservedHandler;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.PostponeException;
 import io.synap.client.work.Work;
 import io.synap.client.work.WorkOptions;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -27,8 +29,9 @@ import java.util.function.Predicate;
  * <p>When the handler returns, its message is acknowledged; acks are sent in batches under load. When the handler
  * throws an exception, the message is nacked with the error and the queue's backoff, and becomes a dead letter
  * after the queue's {@code max_deliveries}. It becomes a dead letter at once if the handler throws
- * {@link PermanentFailureException} or the codec cannot decode it. The worker extends the leases of the messages it
- * holds. Messages with the same ordering key are processed in order, one at a time.
+ * {@link PermanentFailureException} or the codec cannot decode it. A {@link PostponeException} delays the message
+ * without using an attempt. The worker extends the leases of the messages it holds. Messages with the same ordering key
+ * are processed in order, one at a time.
  *
  * <p>When the connection is lost, running handlers continue, and no new ones start until the client is connected again.
  * The server then delivers these messages again, but this worker does not process a message twice whose handler is
@@ -133,13 +136,22 @@ public final class WorkerSetup<T> {
     /** Starts a worker whose handler may block. */
     public Worker handle(Handler.OfOne<Delivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return start(Handler.ofOne(handler), 1, Duration.ZERO);
+        return start(tracker -> Handler.ofOne(handler), 1, Duration.ZERO);
     }
 
     /** Starts a worker with an asynchronous handler: a message is processed when the returned stage completes. */
     public Worker handleAsync(Handler.Begun<Delivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return start(Handler.begun(handler), 1, Duration.ZERO);
+        return start(tracker -> Handler.begun(handler), 1, Duration.ZERO);
+    }
+
+    /** Like {@link #handleAsync}, for workers that are built on this one, such as the job worker. */
+    public Worker handleLeased(Handler.Begun<LeasedMessage<T>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return start(
+                tracker -> Handler.begun(delivery -> handler.handle(LeasedMessage.of(tracker, delivery))),
+                1,
+                Duration.ZERO);
     }
 
     /**
@@ -156,10 +168,10 @@ public final class WorkerSetup<T> {
         if (prefetch > 0 && prefetch < max) {
             throw new IllegalArgumentException("a prefetch of " + prefetch + " never gives batches of " + max);
         }
-        return start(Handler.ofMany(handler), max, wait);
+        return start(tracker -> Handler.ofMany(handler), max, wait);
     }
 
-    private Worker start(Handler<Delivery<T>> handler, int batchMax, Duration batchWait) {
+    private Worker start(Function<InHand<T>, Handler<Delivery<T>>> handler, int batchMax, Duration batchWait) {
         int effectivePrefetch = prefetch > 0 ? prefetch : defaultPrefetch(batchMax);
         ConsumeOptions consumeOptions =
                 ConsumeOptions.none().prefetch(effectivePrefetch).lease(lease);
@@ -176,8 +188,8 @@ public final class WorkerSetup<T> {
                 .withAhead(effectivePrefetch)
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(RENEWAL_CHECKS_PER_LEASE), leaseMax);
-        Handler<Delivery<T>> observed =
-                ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
+        Handler<Delivery<T>> observed = ObservedHandler.of(
+                workerDependencies.caller(), queue, Delivery::headers, handler.apply(inFlightTracker));
         Worker work = Work.start(
                 new WorkerDeliverySource<>(
                         workerDependencies,

@@ -105,12 +105,14 @@ public final class Call<T> extends ResponseFuture<T> {
         return deadlineNanos;
     }
 
-    /**
-     * Whether this is a long-polling call, which may block on the server. A transport limits how many such calls are in
-     * flight.
-     */
+    /** Whether this is a long-polling call, which may block on the server. */
     public boolean mayWait() {
         return mayWait;
+    }
+
+    /** Whether the call counts towards a transport's limit of long polls in flight. */
+    public boolean needsLongPollSlot() {
+        return mayWait && !command.hasOwnWaitLimit();
     }
 
     /**

@@ -125,6 +125,11 @@ public final class Caller {
         return call(command, arguments, WireValue::tree);
     }
 
+    /** Creates the future of a result that takes several calls. Like a call, it refuses to block the client's thread. */
+    public static <T> CompletableFuture<T> newFuture() {
+        return new ResponseFuture<>();
+    }
+
     /** The original exception of a failed stage, without the wrapper that dependent stages add. */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure.getCause();

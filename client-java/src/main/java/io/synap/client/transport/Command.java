@@ -20,18 +20,25 @@ public final class Command {
     private final boolean ordered;
     private final boolean fenced;
     private final boolean sessionOptional;
+    private final boolean ownWaitLimit;
 
     private Command(String name, Retry retry, boolean ordered) {
         this(name, retry, ordered, /* fenced= */ false, /* sessionOptional= */ false);
     }
 
     private Command(String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional) {
+        this(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ false);
+    }
+
+    private Command(
+            String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional, boolean ownWaitLimit) {
         this.name = name;
         this.encoded = Frames.command(name);
         this.retry = retry;
         this.ordered = ordered;
         this.fenced = fenced;
         this.sessionOptional = sessionOptional;
+        this.ownWaitLimit = ownWaitLimit;
     }
 
     /** Creates a command that is read-only, or safe to retry even after later writes. */
@@ -66,6 +73,15 @@ public final class Command {
     /** A command that changes data and is never retried. */
     public static Command once(String name) {
         return new Command(name, Retry.NEVER, /* ordered= */ true);
+    }
+
+    /** Returns a copy whose long polls the transport does not limit, because their sender does. */
+    public Command withOwnWaitLimit() {
+        return new Command(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ true);
+    }
+
+    boolean hasOwnWaitLimit() {
+        return ownWaitLimit;
     }
 
     /** Returns the command name, such as "kv.set". */

@@ -270,13 +270,12 @@ final class ClientSendQueue {
                 if (!batch.isEmpty() && batchBytes + next.bytes > BATCH_BYTES_MAX) {
                     break;
                 }
-                // The call is dropped, parked or batched. mayWait() identifies a long poll, and sequence number 0 means
-                // that none is assigned.
+                // The call is dropped, parked or batched. Sequence number 0 means that none is assigned.
                 source.remove();
                 if (next.call.isDone() || (next.pinnedConnection != null && next.pinnedConnection != connection)) {
                     subtractFromTotals(next);
                     dropped.add(next);
-                } else if (next.call.mayWait() && freeLongPollSlots <= 0) {
+                } else if (next.call.needsLongPollSlot() && freeLongPollSlots <= 0) {
                     parkedLongPolls.add(next);
                 } else if (next.needsSequence() && next.sequence == 0 && !tryAssignSequence(next)) {
                     next.isParked = true;
@@ -285,7 +284,7 @@ final class ClientSendQueue {
                     subtractFromTotals(next);
                     batch.add(next);
                     batchBytes += next.bytes;
-                    freeLongPollSlots -= next.call.mayWait() ? 1 : 0;
+                    freeLongPollSlots -= next.call.needsLongPollSlot() ? 1 : 0;
                 }
                 source = nextQueue(freeLongPollSlots);
             }

@@ -27,7 +27,8 @@ final class InFlightClientCalls {
 
     private long nextId = 1;
     private volatile int count;
-    private volatile int longPolls;
+    private int longPolls;
+    private volatile int usedLongPollSlots;
     private boolean closed;
 
     InFlightClientCalls(int capacity) {
@@ -51,7 +52,8 @@ final class InFlightClientCalls {
         ring[slotOf(clientCall.id)] = clientCall;
         count = currentCount + 1;
         if (clientCall.call.mayWait()) {
-            longPolls = longPolls + 1;
+            longPolls++;
+            usedLongPollSlots = usedLongPollSlots + (clientCall.call.needsLongPollSlot() ? 1 : 0);
         }
         return true;
     }
@@ -65,7 +67,8 @@ final class InFlightClientCalls {
         ring[slotOf(id)] = null;
         count = count - 1;
         if (clientCall.call.mayWait()) {
-            longPolls = longPolls - 1;
+            longPolls--;
+            usedLongPollSlots = usedLongPollSlots - (clientCall.call.needsLongPollSlot() ? 1 : 0);
         }
         return clientCall;
     }
@@ -125,7 +128,7 @@ final class InFlightClientCalls {
     }
 
     int freeLongPollSlots() {
-        return LONG_POLLS_MAX - longPolls;
+        return LONG_POLLS_MAX - usedLongPollSlots;
     }
 
     /**
@@ -167,6 +170,7 @@ final class InFlightClientCalls {
         all.sort(Comparator.comparingLong(each -> each.order));
         count = 0;
         longPolls = 0;
+        usedLongPollSlots = 0;
         Arrays.fill(ring, null);
         return all;
     }

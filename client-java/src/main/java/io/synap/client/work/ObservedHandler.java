@@ -51,7 +51,7 @@ public final class ObservedHandler<T> implements Handler<T> {
             result = Objects.requireNonNull(handler.handle(items), "the handler's stage");
         } catch (Throwable e) {
             handling.returned();
-            handling.ended(Optional.of(e));
+            handling.ended(failureOf(e));
             throw e;
         }
         handling.returned();
@@ -59,7 +59,11 @@ public final class ObservedHandler<T> implements Handler<T> {
             handling.ended(Optional.empty());
             return result;
         }
-        return result.whenComplete(
-                (done, failure) -> handling.ended(Optional.ofNullable(failure).map(Caller::cause)));
+        return result.whenComplete((done, thrown) ->
+                handling.ended(Optional.ofNullable(thrown).map(Caller::cause).flatMap(ObservedHandler::failureOf)));
+    }
+
+    private static Optional<Throwable> failureOf(Throwable thrown) {
+        return thrown instanceof PostponeException ? Optional.empty() : Optional.of(thrown);
     }
 }

@@ -11,7 +11,12 @@ public interface Settling<T> {
     /** Acknowledges items whose handler succeeded. */
     void succeeded(List<T> items);
 
-    /** Nacks or rejects items whose handler failed. */
+    /** Whether a handler's exception is a failure, and not a request such as {@link PostponeException}. */
+    default boolean isFailure(Throwable reason) {
+        return true;
+    }
+
+    /** Nacks, rejects or postpones items whose handler has thrown an exception. */
     void failed(List<T> items, Throwable reason);
 
     /** Releases items that no handler has received or will complete. */

@@ -301,9 +301,15 @@ public final class Work<T> implements Worker {
             }
         }
         settle(items, failure);
+        boolean hasFailed = failure != null && acknowledger.isFailure(Caller.cause(failure));
         synchronized (this) {
-            handledCount += failure == null ? items.size() : 0;
-            failedCount += failure == null ? 0 : items.size();
+            if (failure == null) {
+                handledCount += items.size();
+            } else if (hasFailed) {
+                failedCount += items.size();
+            } else {
+                releasedCount += items.size();
+            }
             if (slot.abandoned) {
                 // stop() counted these items as released while they were being settled; this avoids counting them
                 // twice.
@@ -324,7 +330,9 @@ public final class Work<T> implements Worker {
             } else {
                 Throwable reason = Caller.cause(failure);
                 acknowledger.failed(items, reason);
-                listener.handlerFailed(items, reason);
+                if (acknowledger.isFailure(reason)) {
+                    listener.handlerFailed(items, reason);
+                }
             }
         });
     }

@@ -1,0 +1,150 @@
+package io.synap.client.job;
+
+import io.synap.client.callback.OwnThreads;
+import io.synap.client.codec.Codec;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.client.work.Backoff;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Waits for the end of one job with consecutive long polls, through reconnects and failovers. Thread-safe; it has one
+ * call in flight at a time. The first call can also start the job.
+ */
+final class JobResultWait<R> {
+    /** The time after the timeout in which the reply to the last long poll can still arrive. */
+    private static final Duration REPLY_GRACE = Duration.ofSeconds(1);
+
+    /** Keeps a deadline within the range of {@link System#nanoTime}. */
+    private static final Duration TIMEOUT_MAX = Duration.ofDays(36_500);
+
+    private final Caller caller;
+    private final JobCallLimits limits;
+    private final Codec<R> results;
+    private final String id;
+    private final Duration timeout;
+    private final long deadlineNanos;
+    private final Backoff backoff = JobCommands.newBackoff();
+    private final CompletableFuture<JobRun<R>> ended = Caller.newFuture();
+
+    /** The arguments that start the job; null once the server has confirmed that it exists. */
+    private volatile @Nullable Arguments start;
+
+    private volatile @Nullable CompletableFuture<Value> currentCall;
+    private volatile @Nullable Throwable lastFailure;
+
+    /** Before this time, a reply without an end shows that the server has not waited, as version 1.1 does not. */
+    private volatile long earlyUntilNanos;
+
+    JobResultWait(Caller caller, JobCallLimits limits, Codec<R> results, String id, Duration timeout) {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("timeout must not be negative, but is " + timeout);
+        }
+        this.caller = caller;
+        this.limits = limits;
+        this.results = results;
+        this.id = id;
+        this.timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;
+        this.deadlineNanos = System.nanoTime() + this.timeout.toNanos();
+    }
+
+    /** @param arguments those of {@code jobs.run}, with the key that makes the start repeatable */
+    CompletionStage<JobRun<R>> startAndAwait(Arguments arguments) {
+        start = arguments;
+        return await();
+    }
+
+    CompletionStage<JobRun<R>> await() {
+        JobCommands.unlessDone(ended, timeout.plus(REPLY_GRACE), this::timeOut);
+        var unused = ended.whenComplete((run, failure) -> cancelCall());
+        send();
+        return ended;
+    }
+
+    private void send() {
+        if (ended.isDone()) {
+            return;
+        }
+        Arguments arguments = start;
+        boolean startsOnly = arguments != null && limits.resultWaits.isFull();
+        CompletableFuture<Value> call = arguments != null && startsOnly
+                ? limits.starts.submit(() -> caller.call(JobCommands.RUN, arguments))
+                : limits.resultWaits.submit(() -> longPoll(arguments));
+        currentCall = call;
+        if (ended.isDone()) {
+            cancelCall();
+        }
+        var unused = call.thenAccept(reply -> onReply(reply, startsOnly)).exceptionally(failure -> {
+            onFailure(Caller.cause(failure));
+            return null;
+        });
+    }
+
+    private CompletionStage<Value> longPoll(@Nullable Arguments arguments) {
+        // The millisecond rounds up, so that the last reply arrives after the deadline.
+        long remainingMillis = Math.max(0, remaining().toMillis()) + 1;
+        Duration wait =
+                Duration.ofMillis(Math.min(limits.resultWaits.longPollMax().toMillis(), remainingMillis));
+        earlyUntilNanos = System.nanoTime() + wait.toNanos() / 2;
+        return arguments == null
+                ? JobCommands.longPoll(caller, JobCommands.GET_RUN, JobCommands.id(id), wait)
+                : JobCommands.longPoll(caller, JobCommands.RUN, arguments, wait);
+    }
+
+    private void onReply(Value reply, boolean isFromPlainStart) {
+        JobRun<R> run = new JobRun<>(reply, results);
+        start = null;
+        lastFailure = null;
+        if (isFromPlainStart) {
+            // This reply has no result, even if a job with the same key has completed.
+            OwnThreads.BACKGROUND.execute(this::send);
+        } else if (run.status() == JobStatus.COMPLETED) {
+            ended.complete(run);
+        } else if (run.status().hasEnded()) {
+            ended.completeExceptionally(new JobFailedException(run));
+        } else if (earlyUntilNanos - System.nanoTime() > 0) {
+            sendAgain(backoff.next());
+        } else {
+            backoff.reset();
+            sendAgain(Duration.ZERO);
+        }
+    }
+
+    private void onFailure(Throwable failure) {
+        if (JobCommands.isTransient(failure)) {
+            lastFailure = failure;
+            sendAgain(backoff.next());
+        } else {
+            ended.completeExceptionally(failure);
+        }
+    }
+
+    private void sendAgain(Duration pause) {
+        Duration remaining = remaining();
+        if (remaining.isNegative()) {
+            timeOut();
+        } else {
+            JobCommands.after(pause.compareTo(remaining) < 0 ? pause : remaining)
+                    .execute(this::send);
+        }
+    }
+
+    private Duration remaining() {
+        return Duration.ofNanos(deadlineNanos - System.nanoTime());
+    }
+
+    private void timeOut() {
+        ended.completeExceptionally(new JobTimeoutException(id, timeout, lastFailure));
+    }
+
+    private void cancelCall() {
+        CompletableFuture<Value> call = currentCall;
+        if (call != null) {
+            call.cancel(false);
+        }
+    }
+}
