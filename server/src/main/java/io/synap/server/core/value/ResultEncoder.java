@@ -1,6 +1,9 @@
 package io.synap.server.core.value;
 
 import io.synap.protocol.memory.RawMemory;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +71,11 @@ public interface ResultEncoder {
             case Boolean flag -> flag(flag);
             case Double fraction -> fraction(fraction);
             case Float fraction -> fraction(fraction);
+            case BigDecimal decimal ->
+                Double.toString(decimal.doubleValue()).equals(decimal.toString())
+                        ? fraction(decimal.doubleValue())
+                        : exact(decimal);
+            case BigInteger whole when whole.bitLength() >= Long.SIZE -> exact(whole);
             case Number number -> number(number.longValue());
             case Map<?, ?> map -> {
                 beginObject();
@@ -81,6 +89,11 @@ public interface ResultEncoder {
             }
             default -> text(value.toString());
         };
+    }
+
+    /** Writes a number that no long or double can hold with all its digits. */
+    private ResultEncoder exact(Number number) {
+        return verbatim(number.toString().getBytes(StandardCharsets.US_ASCII));
     }
 
     /** A floating-point number; null if it is not finite. */
