@@ -27,6 +27,8 @@ RATE_MAX = 100
 RATE_SHARE_MIN = 0.9
 JOBS = 10_000
 """With fewer jobs, the failovers weigh more, so only the rate outside them is checked."""
+LEASE_MILLIS = 2000
+"""A delivery that a leader kill loses stays in flight until its lease ends."""
 CANCEL_SECONDS_MAX = 1.0
 BACKLOG = 500
 """Jobs are started while others run, so that starts meet the failovers too."""
@@ -103,8 +105,9 @@ class Worker:
 class Trial:
     """Confined to the event loop."""
 
-    def __init__(self, deployment: Deployment, jobs: int) -> None:
+    def __init__(self, deployment: Deployment, jobs: int, lease_millis: int) -> None:
         self.members, self.mover, self.jobs = deployment.members, deployment.mover, jobs
+        self.lease_millis = lease_millis
         self.timeline = Timeline()
         self.workers = [Worker(name, self.timeline) for name in WORKERS]
         self.queue = ""
@@ -132,21 +135,21 @@ class Trial:
             await asyncio.sleep(0.2)
 
     async def prepare(self, folder: Path, commands: dict[str, list[str]], running: AsyncExitStack) -> None:
-        limits = {"in_flight_max": IN_FLIGHT_MAX, "rate_max": RATE_MAX}
-        self.queue = (await self.command("jobs.create_type", type=TYPE, handler="worker", upsert=True, **limits))["queue"]
+        settings = {"handler": "worker", "in_flight_max": IN_FLIGHT_MAX, "rate_max": RATE_MAX}
+        self.queue = (await self.command("jobs.create_type", type=TYPE, upsert=True, **settings))["queue"]
         await self.command("queue.pause", queue=self.queue)
         urls = [f"http://127.0.0.1:{member.port}" for member in self.members]
         for number, worker in enumerate(self.workers):
             await self.command("jobs.create_type", type=worker.name, handler="worker", upsert=True)
             first = number % len(urls)
-            arguments = [TYPE, worker.name, ",".join(urls[first:] + urls[:first])]
+            arguments = [TYPE, worker.name, ",".join(urls[first:] + urls[:first]), str(self.lease_millis)]
             await worker.start(commands[worker.name] + arguments, folder, running)
         await self.await_type(workers_connected=len(self.workers))
 
     async def produce(self, numbers: Iterator[int]) -> None:
         for number in numbers:
             await self.await_finished(number - BACKLOG)
-            await self.command("jobs.run", type=TYPE, key=str(number), payload=str(number))
+            await self.command("jobs.run", type=TYPE, key=str(number), payload=number)
             self.started += 1
 
     async def await_finished(self, count: int) -> None:
@@ -179,7 +182,7 @@ class Trial:
         leader.kill()
         await await_leader([member for member in self.members if member is not leader])
         self.failovers.append((killed, time.monotonic()))
-        print(f"killed {leader.name} after {self.timeline.finished} jobs: {time.monotonic() - killed:.1f} s", flush=True)
+        print(f"killed {leader.name} at job {self.timeline.finished}: {time.monotonic() - killed:.1f} s", flush=True)
         leader.start()
 
     async def migrate(self) -> None:
@@ -188,7 +191,7 @@ class Trial:
         await await_leader(self.members)
         began = time.monotonic()
         await self.mover.move(self.queue)
-        print(f"moved the queue after {self.timeline.finished} jobs: {time.monotonic() - began:.1f} s", flush=True)
+        print(f"moved the queue at job {self.timeline.finished}: {time.monotonic() - began:.1f} s", flush=True)
 
     async def cancel_handlers(self) -> None:
         """A client begins to watch a job after a delay, so one cancel comes at once, and one after that delay."""
@@ -202,7 +205,7 @@ class Trial:
             )
 
     async def cancel_handler(self, worker: Worker, member: Server, delay: float) -> None:
-        job = (await self.command("jobs.run", type=worker.name, key=str(len(worker.moments)), payload=""))["id"]
+        job = (await self.command("jobs.run", type=worker.name, key=str(len(worker.moments))))["id"]
         await worker.await_moment("holding", job)
         await asyncio.sleep(delay)
         sent = time.monotonic()
@@ -216,7 +219,7 @@ class Trial:
         await self.await_type(waiting=0, running=0, dead_letters=0, completed=self.jobs)
         for number in range(max(0, self.jobs - BACKLOG), self.jobs):
             run = await self.command("jobs.get_run", id=f"{TYPE}:{number}")
-            if (run["status"], run.get("result")) != ("completed", str(number)):
+            if (run["status"], run.get("result")) != ("completed", number):
                 raise Failure(f"the history has {run}")
         rooms = (await self.command("stream.list"))["rooms"]
         self.check(not any(str(room).startswith("request_") for room in rooms), "jobs have left no completion rooms")
@@ -265,7 +268,7 @@ async def run(folder: Path, options: argparse.Namespace) -> list[str]:
     topology = "sharded" if options.sharded else "follower"
     async with AsyncExitStack() as running:
         servers = deploy(topology, folder / "servers", for_failover=True, with_jobs=True)
-        trial = Trial(await running.enter_async_context(servers), options.jobs)
+        trial = Trial(await running.enter_async_context(servers), options.jobs, options.lease_ms)
         running.callback(trial.timeline.write, folder / "handlers.txt")
         await trial.prepare(folder, commands, running)
         numbers = iter(range(options.jobs))
@@ -279,6 +282,7 @@ async def run(folder: Path, options: argparse.Namespace) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--jobs", type=int, default=JOBS, help=f"at least 2000; default: {JOBS}")
+    parser.add_argument("--lease-ms", type=int, default=LEASE_MILLIS, help=f"of the workers; default: {LEASE_MILLIS}")
     parser.add_argument("--sharded", action="store_true", help="add a shard group, and migrate the queue four times")
     parser.add_argument("--from", dest="origin", choices=("build", "packages", "git"), default="build")
     options = parser.parse_args()

@@ -16,7 +16,7 @@ def say(*words: object) -> None:
     os.write(sys.stdout.fileno(), " ".join(map(str, [*words, time.monotonic_ns()])).encode() + b"\n")
 
 
-def run_blocking(work_type: str, hold_type: str, urls: str) -> None:
+def run_blocking(work_type: str, hold_type: str, urls: str, lease_ms: str) -> None:
     def work(job: Job) -> object:
         start = time.monotonic_ns()
         time.sleep(HANDLER_SECONDS)
@@ -30,13 +30,13 @@ def run_blocking(work_type: str, hold_type: str, urls: str) -> None:
 
     with (
         Synap(urls.split(",")) as client,
-        client.jobs.worker(work_type, work, concurrency=CONCURRENCY, returns_result=True),
+        client.jobs.worker(work_type, work, concurrency=CONCURRENCY, lease=int(lease_ms) / 1000, returns_result=True),
         client.jobs.worker(hold_type, hold),
     ):
         sys.stdin.read()
 
 
-async def run_asyncio(work_type: str, hold_type: str, urls: str) -> None:
+async def run_asyncio(work_type: str, hold_type: str, urls: str, lease_ms: str) -> None:
     async def work(job: AsyncJob) -> object:
         start = time.monotonic_ns()
         await asyncio.sleep(HANDLER_SECONDS)
@@ -53,7 +53,7 @@ async def run_asyncio(work_type: str, hold_type: str, urls: str) -> None:
 
     async with (
         AsyncSynap(urls.split(",")) as client,
-        client.jobs.worker(work_type, work, concurrency=CONCURRENCY, returns_result=True),
+        client.jobs.worker(work_type, work, concurrency=CONCURRENCY, lease=int(lease_ms) / 1000, returns_result=True),
         client.jobs.worker(hold_type, hold),
     ):
         await asyncio.to_thread(sys.stdin.read)

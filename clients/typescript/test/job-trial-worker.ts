@@ -7,11 +7,11 @@ const CONCURRENCY = 5;
 const HANDLER_MS = 10;
 
 const say = (...words: unknown[]) => console.log([...words, process.hrtime.bigint()].join(' '));
-const [workType = '', holdType = '', urls = ''] = process.argv.slice(2);
+const [workType = '', holdType = '', urls = '', leaseMs] = process.argv.slice(2);
 const synap = new Synap({ url: urls.split(',') });
 say();
 
-synap.jobs.worker<string>(
+synap.jobs.worker<number>(
   workType,
   async ({ payload }) => {
     const start = process.hrtime.bigint();
@@ -19,7 +19,7 @@ synap.jobs.worker<string>(
     say('ran', payload, start);
     return payload;
   },
-  { concurrency: CONCURRENCY, returnsResult: true },
+  { concurrency: CONCURRENCY, leaseMs: Number(leaseMs), returnsResult: true },
 );
 synap.jobs.worker(holdType, async ({ id }, signal) => {
   say('holding', id);
