@@ -76,12 +76,15 @@ final class JobRunHistory {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    /** Creates the queue of a type, or changes its settings. */
-    void createOrConfigureQueue(JobType type) {
+    /**
+     * Creates the queue of a type, or changes its settings.
+     *
+     * @param limits the delivery limits to change, which only the queue stores
+     */
+    void createOrConfigureQueue(JobType type, QueueSettings limits) {
         queues.create(
                 type.queue(),
-                QueueSettings.none()
-                        .maxDepth(settings.waitingMax())
+                limits.maxDepth(settings.waitingMax())
                         .lease(Duration.ofMillis(type.timeoutMs()))
                         .maxDeliveries(type.attemptsMax())
                         .backoff(Duration.ofMillis(type.backoffMs()), BACKOFF_MAX)
@@ -98,7 +101,7 @@ final class JobRunHistory {
     /** Returns the statistics of the type's queue, creating the queue if necessary. */
     QueueStats statsOrCreateQueue(JobType type) {
         return stats(type).orElseGet(() -> {
-            createOrConfigureQueue(type);
+            createOrConfigureQueue(type, QueueSettings.none());
             return queues.stats(type.queue());
         });
     }

@@ -5,6 +5,9 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.IN_FLIGHT_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_PERIOD_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
@@ -12,6 +15,7 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -38,6 +42,7 @@ final class JobTypeCommands {
     static final Duration TIMEOUT_MAX = Duration.ofMillis(JobTypeDescriptors.TIMEOUT_MS.max());
 
     private static final int CONCURRENCY_MAX = 16;
+    private static final Duration DEFAULT_RATE_PERIOD = Duration.ofSeconds(1);
     private static final int TYPES_MAX = 200;
     /** Names that a job type cannot have, because they are segments of HTTP routes. */
     private static final Set<String> RESERVED_NAMES = Set.of("runs", "schedules", "times");
@@ -107,7 +112,7 @@ final class JobTypeCommands {
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
         JobType type = applyRequest(JobType.of(id, handler, "", secret, store.nowMillis()), request);
-        save(contents, type);
+        save(contents, type, request);
         ObjectNode json = toJson(type);
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
@@ -115,8 +120,8 @@ final class JobTypeCommands {
     /** Applies a declaration to an existing type. An unchanged one writes nothing, and leaves the queue as it is. */
     private ExtensionReply redeclare(JobStore.Contents contents, JobType before, ExtensionRequest request) {
         JobType type = applyRequest(before, request);
-        if (!type.equals(before)) {
-            save(contents, type);
+        if (!type.equals(before) || changesLimits(type, request)) {
+            save(contents, type, request);
         }
         return changedReply(request, type);
     }
@@ -128,7 +133,7 @@ final class JobTypeCommands {
             before.requirePermission(request.caller(), Permission.READ);
         }
         JobType type = applyRequest(before, request);
-        save(contents, type);
+        save(contents, type, request);
         return changedReply(request, type);
     }
 
@@ -162,9 +167,29 @@ final class JobTypeCommands {
         return type;
     }
 
-    private void save(JobStore.Contents contents, JobType type) {
+    /** Returns these settings with the delivery limits that the request has. */
+    private static QueueSettings withLimits(QueueSettings before, ExtensionRequest request) {
+        QueueSettings settings = before;
+        if (request.has(IN_FLIGHT_MAX)) {
+            settings = settings.inFlightMax((int) request.integer(IN_FLIGHT_MAX, 0));
+        }
+        if (request.has(RATE_MAX)) {
+            settings = settings.rateMax((int) request.integer(RATE_MAX, 0));
+        }
+        if (request.has(RATE_PERIOD_MS)) {
+            settings = settings.ratePeriod(Duration.ofMillis(request.integer(RATE_PERIOD_MS, 0)));
+        }
+        return settings;
+    }
+
+    private boolean changesLimits(JobType type, ExtensionRequest request) {
+        QueueSettings before = runs.stats(type).map(QueueStats::settings).orElse(QueueSettings.none());
+        return !withLimits(before, request).equals(before);
+    }
+
+    private void save(JobStore.Contents contents, JobType type, ExtensionRequest request) {
         // Configure the queue first: when memory is full, creating the queue of a new type is refused.
-        runs.createOrConfigureQueue(type);
+        runs.createOrConfigureQueue(type, withLimits(QueueSettings.none(), request));
         contents.putDurably(List.of(type));
     }
 
@@ -203,6 +228,7 @@ final class JobTypeCommands {
 
     private ObjectNode toJson(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
+        QueueSettings settings = queue.map(QueueStats::settings).orElse(QueueSettings.none());
         return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
@@ -213,13 +239,17 @@ final class JobTypeCommands {
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())
                 .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
+                .put("in_flight_max", settings.inFlightMax().orElse(0))
+                .put("rate_max", settings.rateMax().orElse(0))
+                .put("rate_period_ms", settings.ratePeriod().orElse(DEFAULT_RATE_PERIOD).toMillis())
                 .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
-                .put("paused", queue.flatMap(stats -> stats.settings().paused()).orElse(false))
+                .put("paused", settings.paused().orElse(false))
                 .put(
                         "waiting",
                         queue.map(stats -> stats.depth() - stats.inFlight()).orElse(0L))
                 .put("running", queue.map(QueueStats::inFlight).orElse(0L))
                 .put("completed", queue.map(stats -> stats.counts().acked()).orElse(0L))
-                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L)));
+                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L))
+                .put("workers_connected", queue.map(QueueStats::workersConnected).orElse(0)));
     }
 }

@@ -34,6 +34,14 @@ public final class JobTypeDescriptors {
             .range(100, Duration.ofHours(12));
     public static final Field CONCURRENCY =
             integer("concurrency", "The maximum number of calls of the webhook at the same time.");
+    public static final Field IN_FLIGHT_MAX = integer(
+                    "in_flight_max", "The maximum number of jobs that all workers together hold; 0 for no limit.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field RATE_MAX = integer(
+                    "rate_max", "The maximum number of deliveries in any window of rate_period_ms; 0 for no limit.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field RATE_PERIOD_MS = integer("rate_period_ms", "The period of rate_max; 1000 by default.")
+            .range(1, Duration.ofDays(36_600));
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =
@@ -51,14 +59,15 @@ public final class JobTypeDescriptors {
             ATTEMPTS_MAX,
             BACKOFF_MS,
             TIMEOUT_MS,
-            optional(CONCURRENCY, CREATED_MS),
+            optional(CONCURRENCY, IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS, CREATED_MS),
             PAUSED,
             integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
             integer("running", "Jobs that workers have received."),
             integer("completed", "Jobs that were acknowledged since the queue was created."),
-            integer("dead_letters", "Jobs that were dead-lettered."));
+            integer("dead_letters", "Jobs that were dead-lettered."),
+            optional(integer("workers_connected", "Workers that subscribe, wait in a receive, or hold a job.")));
     private static final FieldSchema JOB_SETTINGS =
-            optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
+            optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY, IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 

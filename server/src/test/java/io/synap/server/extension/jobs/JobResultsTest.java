@@ -393,6 +393,20 @@ class JobResultsTest {
         assertThat(hooks.post("", "{'type':'" + hooks.type + "','handler':'worker','upsert':true}").code()).isEqualTo("ID_TAKEN");
     }
 
+    @Test
+    void limitsOfATypeAreThoseOfItsQueue() {
+        String declaration = "{'type':'" + jobs.type + "','handler':'worker','upsert':true,";
+        jobs.post("", declaration + "'in_flight_max':1}").ok();
+        jobs.post("", declaration + "'rate_max':50,'rate_period_ms':2000}").ok();
+        jobs.run("{}");
+        jobs.run("{}");
+
+        assertThat(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(2).consumer("c"))).hasSize(1);
+        assertThat(jobs.get("/" + jobs.type).toString())
+                .contains("\"in_flight_max\":1,\"rate_max\":50,\"rate_period_ms\":2000", "\"workers_connected\":1");
+        assertThat(jobs.post("", declaration + "'rate_period_ms':0}").code()).isEqualTo("INVALID_ARGUMENT");
+    }
+
     private static RoomEvent<String> storedType(JobQueueFixture type) {
         return SERVER.client().rooms().blocking().read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000)).events().stream()
                 .filter(event -> event.key().orElseThrow().equals("type/" + type.type))
