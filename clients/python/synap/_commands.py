@@ -75,7 +75,7 @@ READS = {"info"} | _names(
 
 IDEMPOTENT = _names(
     group="heartbeat join",
-    jobs="report",
+    jobs="cancel report",
     queue="create pause redrivestop resume",
     stream="get_or_create group_create redrive_stop",
 )

@@ -24,4 +24,4 @@ export const READS = new RegExp(
 
 /** Writes that leave the same state when they are repeated. */
 export const IDEMPOTENT =
-  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join)|jobs\.report)$/;
+  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join)|jobs\.(cancel|report))$/;
