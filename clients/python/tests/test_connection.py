@@ -334,6 +334,17 @@ class SecureServerTest(unittest.TestCase):
         )
         self.addCleanup(self.client.close)
 
+    def test_jobs_are_declared_and_cancelled_without_the_permission_to_read(self) -> None:
+        grants = [{"resource": "queue:{logs}:jobs:mail", "actions": ["configure", "write"]}]
+        key = self.client.command("apikey.create", name="producer", permissions=grants)["key"]["key"]
+        with Synap(self.address, token=key, ssl_context=self.context, timeout=LIMIT) as producer:
+            for _ in range(2):
+                self.assertEqual(producer.jobs.declare_type("mail").queue, "{logs}:jobs:mail")
+                self.assertFalse(producer.jobs.declare_schedule("digest", "mail", "@yearly").paused)
+                self.assertEqual(producer.jobs.run("mail", key="k").id, "mail:k")
+            self.assertEqual(producer.jobs.cancel("mail:k").status, "unknown")
+        self.assertEqual(self.client.jobs.get_run("mail:k").status, "cancelled")
+
     def test_large_values_pass_in_both_directions_at_once(self) -> None:
         def echo(key: str) -> bool:
             self.client.kv.set(key, key * 500_000)

@@ -21,40 +21,44 @@ _LONG_POLLS_MAX = 1000
 
 @dataclass(frozen=True, kw_only=True)
 class JobType:
+    """A caller without the permission `read` learns only `type` and `queue`."""
+
     type: str
-    handler: str
+    handler: str = ""
     queue: str
     description: str | None = None
     url: str | None = None
     secret: str | None = field(default=None, repr=False)
     """Only when the server has just made it."""
-    attempts_max: int
-    backoff_ms: int
-    timeout_ms: int
+    attempts_max: int = 0
+    backoff_ms: int = 0
+    timeout_ms: int = 0
     concurrency: int | None = None
     in_flight_max: int = 0
     rate_max: int = 0
     rate_period_ms: int = 1000
     created_ms: int | None = None
-    paused: bool
-    waiting: int
-    running: int
-    completed: int
-    dead_letters: int
+    paused: bool = False
+    waiting: int = 0
+    running: int = 0
+    completed: int = 0
+    dead_letters: int = 0
     workers_connected: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
 class JobRun:
+    """Of an earlier job, a caller without the permission `read` learns only `id`, `type` and `queue`."""
+
     id: str
     type: str
-    status: Literal["waiting", "running", "failed", "completed", "dead", "cancelled", "unknown"]
+    status: Literal["waiting", "running", "failed", "completed", "dead", "cancelled", "unknown"] = "unknown"
     queue: str
     message_id: str | None = None
     schedule: str | None = None
     tick_ms: int | None = None
     attempts: int = 0
-    created_ms: int
+    created_ms: int = 0
     started_ms: int | None = None
     ended_ms: int | None = None
     last_error: str | None = None
@@ -68,15 +72,17 @@ class JobRun:
 
 @dataclass(frozen=True, kw_only=True)
 class JobSchedule:
+    """A caller without the permission `read` learns only `id`, `type` and `paused`."""
+
     id: str
     type: str
-    cron: str
-    time_zone: str
+    cron: str = ""
+    time_zone: str = ""
     payload: Json = None
-    jitter_ms: int
-    missed: Literal["skip", "one", "all"]
-    missed_max: int
-    late_ms_max: int
+    jitter_ms: int = 0
+    missed: Literal["skip", "one", "all"] = "one"
+    missed_max: int = 0
+    late_ms_max: int = 0
     overlap: Literal["allow", "skip"] = "allow"
     paused: bool
     created_ms: int | None = None
