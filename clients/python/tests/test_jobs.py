@@ -61,7 +61,8 @@ class DeadLetterTest(ClientTest):
             queues.reject(delivery, error=f"no {delivery.message_id}")
         letter = queues.dead_letter(name, "1")
         self.assertEqual((letter.payload, letter.reason, letter.error, letter.deaths), (b"\xff", "rejected", "no 1", 1))
-        self.assertEqual([queues.remove_dead_letters(name), queues.remove_dead_letters(name, "1", "9")], [0, 1])
+        with self.assertWarns(DeprecationWarning):
+            self.assertEqual([queues.remove_dead_letters(name), queues.remove_dead_letters(name, "1", "9")], [0, 1])
         with self.fails(RejectedError, "MESSAGE_NOT_FOUND"):
             queues.dead_letter(name, "1")
         self.assertEqual([queues.redrive(name, ids=ids)["done"] for ids in ([], ["9"])], [0, 0])
@@ -69,7 +70,8 @@ class DeadLetterTest(ClientTest):
         queues.redrive(name, error="no 2")
         until(lambda: not queues.redrive_state(name).active)
         self.assertFalse(queues.stop_redrive(name))
-        self.assertEqual((queues.purge_dead_letters(name), queues.stats(name)["ready"]), (2, 1))
+        self.assertEqual([queues.discard_dead_letters(name), queues.discard_dead_letters(name, "2", "3")], [0, 1])
+        self.assertEqual((queues.purge_dead_letters(name), queues.stats(name)["ready"]), (1, 1))
 
     def test_dead_letters_of_a_group_are_read_redriven_and_removed(self) -> None:
         groups, room = self.client.groups, self.name
