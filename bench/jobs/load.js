@@ -10,7 +10,13 @@ const HISTORY = 1000;
 
 async function openSynap() {
   const { Synap } = await import('./target/synap-client.js');
-  const { WebSocket } = await import('ws');
+  const ws = await import('ws');
+  // BullMQ's connections are not compressed either.
+  class WebSocket extends ws.WebSocket {
+    constructor(url, protocol) {
+      super(url, protocol, { perMessageDeflate: false });
+    }
+  }
   const [producer, consumer] = [0, 1].map(() => new Synap({ url: `http://127.0.0.1:${port}`, WebSocket }));
   await producer.jobs.declareType(TYPE);
   const worker = consumer.jobs.worker(TYPE, async (job) => job.payload.number, { concurrency, returnsResult: true });

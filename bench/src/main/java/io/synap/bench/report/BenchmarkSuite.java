@@ -104,8 +104,8 @@ public enum BenchmarkSuite {
           keep messages on disk it includes only what is in memory.
         - **jobs-awaited**: one Node.js process starts a [job](../guides/jobs.md), waits for its result, and starts the next, 100
           times in parallel. It also runs the worker, whose handler returns a number from the payload. Synap has `fsync: always`,
-          and is used with `runAndWait` of the TypeScript client over the package `ws`. BullMQ 6.9 runs on Valkey with
-          `appendfsync always`, and is used with `add` and `waitUntilFinished`. Both keep the last 1,000 jobs. The row fails if
+          and is used with `runAndWait` of the TypeScript client over the package `ws`, without compression. BullMQ 6.9 runs
+          on Valkey with `appendfsync always`, and is used with `add` and `waitUntilFinished`. Both keep the last 1,000 jobs. The row fails if
           a result is wrong.
         - **jobs-memory**: the same load on Synap alone. *Data* is `used_memory`, and the heap is measured after a full garbage
           collection. The row fails if a room is added, or if either grows by 1.5 MiB.

@@ -21,6 +21,7 @@ import java.util.Optional;
 /** The rows in which Node.js starts no-op jobs and awaits their results. Thread-safe, no state. */
 public final class JobBenchmarks {
     private static final int CONCURRENCY = 100;
+    private static final int WARM_UP_FACTOR = 6;
     private static final Duration CLIENT_WARM_UP = Duration.ofSeconds(2);
     private static final Duration SINGLE_DURATION = Duration.ofSeconds(1);
     private static final long JOBS = 200_000;
@@ -41,7 +42,9 @@ public final class JobBenchmarks {
         env.startTargets(targets, BenchPersistenceMode.ALWAYS);
         for (BenchmarkTarget<String> target : env.targetsInRoundOrder(0, targets)) {
             env.printProgress("warming %s", target.name());
-            var _ = load.runFor(env.server(target), CONCURRENCY, Duration.ZERO, env.warmUp(target.source()));
+            // The path of a job is long, so the JIT compiler needs more time than for other rows.
+            Duration warmUp = env.warmUp(target.source()).multipliedBy(WARM_UP_FACTOR);
+            var _ = load.runFor(env.server(target), CONCURRENCY, Duration.ZERO, warmUp);
         }
         Duration duration = env.settings().steady().multipliedBy(2);
         for (int round = 0; round < env.rounds(); round++) {

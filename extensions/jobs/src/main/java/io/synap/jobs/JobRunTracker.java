@@ -43,6 +43,15 @@ final class JobRunTracker {
     private static final long SCAN_PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
     private static final QueueStats.Counts ZERO_COUNTS = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
+    private static final long BUSY_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** @param acked the acknowledgements of the checkpoint after the poll */
+    private record LastPoll(long nanos, long acked) {
+        boolean isOlderThanBusyPause() {
+            return System.nanoTime() - nanos > BUSY_PAUSE_NANOS;
+        }
+    }
+
     private final JobCounters counters;
     private final LogProjectStore store;
     private final JobRunHistory runHistory;
@@ -50,6 +59,8 @@ final class JobRunTracker {
     private final BlockingQueues<byte[]> queues;
     /** The time of the next scan of each long queue, by type, as {@link System#nanoTime}. */
     private final Map<String, Long> nextScanNanos = new HashMap<>();
+
+    private final Map<String, LastPoll> lastPolls = new HashMap<>();
 
     JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runHistory, QueuePollBackoff pollBackoff) {
         this.counters = counters;
@@ -92,25 +103,7 @@ final class JobRunTracker {
 
     /** Reconciles the type's runs if its queue has changed since the checkpoint, and schedules the next poll. */
     void pollQueue(JobStore.Contents contents, JobType type) {
-        poll(contents, type, runHistory.statsOrCreateQueue(type));
-    }
-
-    /** Like {@link #pollQueue}, but only if a job has ended that the history has not recorded. */
-    void pollQueueIfJobEnded(JobStore.Contents contents, JobType type) {
-        QueueStats stats = runHistory.statsOrCreateQueue(type);
-        QueueStats.Counts recorded = lastCheckpoint(contents, type.id()).counts();
-        if (stats.counts().acked() != recorded.acked() || !leftOnlyByAck(recorded, stats.counts())) {
-            poll(contents, type, stats);
-        }
-    }
-
-    /** Like {@link #pollQueue}, but always covers the whole queue. Use this before a decision that needs a run's status. */
-    void synchronize(JobStore.Contents contents, JobType type) {
-        nextScanNanos.remove(type.id());
-        pollQueue(contents, type);
-    }
-
-    private void poll(JobStore.Contents contents, JobType type, QueueStats statsBeforeScan) {
+        QueueStats statsBeforeScan = runHistory.statsOrCreateQueue(type);
         counters.waiting.put(type.id(), statsBeforeScan.depth() - statsBeforeScan.inFlight());
         JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, type.id());
         // Open runs are waiting, running or awaiting a retry. A message id of 0 means that the id is not stored yet.
@@ -132,6 +125,39 @@ final class JobRunTracker {
         }
         runHistory.trimFinishedRuns(contents, type);
         pollBackoff.recordPoll(type.id(), hasChanged, statsBeforeScan.depth() == 0);
+        lastPolls.values().removeIf(LastPoll::isOlderThanBusyPause);
+        lastPolls.put(
+                type.id(),
+                new LastPoll(System.nanoTime(), lastCheckpoint(contents, type.id()).counts().acked()));
+    }
+
+    /**
+     * Whether a job has ended that the history has not recorded. The counters may be older than the checkpoint, so they
+     * can be read without the lock.
+     */
+    static boolean hasUnrecordedEnd(JobStore.Contents contents, String type, QueueStats.Counts counts) {
+        QueueStats.Counts recorded = lastCheckpoint(contents, type).counts();
+        return counts.acked() > recorded.acked()
+                || counts.deadLettered() > recorded.deadLettered()
+                || counts.removed() > recorded.removed()
+                || counts.purged() > recorded.purged();
+    }
+
+    /**
+     * Whether a poll can be left out, because the workers have completed jobs with requests since a recent one. A poll
+     * would delay those requests, and only find which jobs are running.
+     */
+    boolean isBusyWithCompletions(JobStore.Contents contents, String type) {
+        LastPoll last = lastPolls.get(type);
+        return last != null
+                && !last.isOlderThanBusyPause()
+                && lastCheckpoint(contents, type).counts().acked() > last.acked();
+    }
+
+    /** Like {@link #pollQueue}, but always covers the whole queue. Use this before a decision that needs a run's status. */
+    void synchronize(JobStore.Contents contents, JobType type) {
+        nextScanNanos.remove(type.id());
+        pollQueue(contents, type);
     }
 
     /** Whether every message that has left the queue between two readings of its counters was acknowledged. */

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
@@ -49,6 +50,7 @@ public final class JobService implements ExtensionService {
     private final JobStore jobStore;
     private final QueuePollBackoff pollBackoff =
             new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
+    private final JobRunHistory runs;
     private final JobRunTracker runTracker;
     private final JobDispatcher dispatcher;
     private final PollingLoop historyLoop = new PollingLoop("history", this::pollQueues);
@@ -74,7 +76,7 @@ public final class JobService implements ExtensionService {
         this.counters = counters;
         waiters = new JobWaiters(store.clock(), this::onWait);
         jobStore = new JobStore(store.client(), waiters);
-        JobRunHistory runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
+        runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
         WebhookClient webhooks = new WebhookClient(
                 new AllowedHosts("jobs.webhook_hosts", settings.webhookHosts(), ErrorCode.JOB_REFUSED),
@@ -99,10 +101,10 @@ public final class JobService implements ExtensionService {
     /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */
     public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
         groupCommit.awaitQueued();
-        return jobStore.callLocked(contents -> contents.list(JobRun.class)).stream()
+        return jobStore.callLocked(JobStore.Contents::allRuns).stream()
                 .filter(run -> run.correlationId().equals(correlationId))
                 .filter(run -> caller.hasQueuePermission(Permission.READ, JobType.queue(run.type())))
-                .sorted(Comparator.comparingLong(JobRun::createdMs))
+                .sorted(Comparator.comparingLong(JobRun::createdMs).thenComparing(JobRun::id))
                 .toList();
     }
 
@@ -159,11 +161,35 @@ public final class JobService implements ExtensionService {
         }
         isWaitLoopIdle.set(false);
         long start = System.nanoTime();
-        jobStore.runLocked(contents -> types.stream()
-                .filter(_ -> started)
-                .flatMap(type -> contents.find(JobType.class, type).stream())
-                .forEach(type -> runTracker.pollQueueIfJobEnded(contents, type)));
+        if (started) {
+            types.stream().filter(this::hasUnrecordedEnd).forEach(this::pollQueue);
+        } else {
+            refreshOrEndWaits();
+        }
         return Math.max(AWAITED_PAUSE_MILLIS, (System.nanoTime() - start) / 1_000_000);
+    }
+
+    private void refreshOrEndWaits() {
+        try {
+            jobStore.runLocked(_ -> {});
+        } catch (SynapClientException e) {
+            // This node cannot read the runs any more, for example after a shard migration. The clients wait elsewhere.
+            waiters.endAll();
+        }
+    }
+
+    /** Reads the queue's counters without the store's lock, so that the check delays no request. */
+    private boolean hasUnrecordedEnd(String type) {
+        return jobStore.callWithoutRefresh(contents -> contents.find(JobType.class, type))
+                .flatMap(runs::stats)
+                .filter(stats -> jobStore.callWithoutRefresh(
+                        contents -> JobRunTracker.hasUnrecordedEnd(contents, type, stats.counts())))
+                .isPresent();
+    }
+
+    private void pollQueue(String id) {
+        jobStore.runLocked(
+                contents -> contents.find(JobType.class, id).ifPresent(type -> runTracker.pollQueue(contents, type)));
     }
 
     private long pollQueues() {
@@ -176,8 +202,10 @@ public final class JobService implements ExtensionService {
                 continue;
             }
             try {
-                jobStore.runLocked(contents -> contents.find(JobType.class, each.id())
-                        .ifPresent(type -> runTracker.pollQueue(contents, type)));
+                if (!jobStore.callWithoutRefresh(contents -> runTracker.isBusyWithCompletions(contents, each.id()))
+                        || hasUnrecordedEnd(each.id())) {
+                    pollQueue(each.id());
+                }
             } catch (RuntimeException e) {
                 // One type must not hold up the others.
                 failure = e;

@@ -153,9 +153,16 @@ final class JobStore {
 
     /** Refreshes the cache and applies {@code action} to it, under the store's lock. */
     <T> T callLocked(Function<Contents, T> action) {
+        return callWithoutRefresh(cached -> {
+            cached.refresh();
+            return action.apply(cached);
+        });
+    }
+
+    /** Like {@link #callLocked}, but calls no server. Use it only to decide whether work is due. */
+    <T> T callWithoutRefresh(Function<Contents, T> action) {
         lock.lock();
         try {
-            contents.refresh();
             return action.apply(contents);
         } finally {
             lock.unlock();
@@ -180,7 +187,9 @@ final class JobStore {
 
     /** The heap cache of the room. Guarded by the job store's lock. */
     final class Contents {
-        private final NavigableMap<String, CachedItem> items = new TreeMap<>();
+        private final Map<String, CachedItem> items = new HashMap<>();
+        /** The items other than runs and results, in the order of their keys. */
+        private final NavigableMap<String, Item> definitions = new TreeMap<>();
         /** The runs by type and group, ordered by their last change. */
         private final Map<String, Map<String, JobRun>> runsByTypeAndGroup = new HashMap<>();
 
@@ -204,9 +213,16 @@ final class JobStore {
                     .map(kind::cast);
         }
 
+        /** Lists the types or the schedules, ordered by id. */
         <T extends Item> List<T> list(Class<T> kind) {
-            return items.subMap(key(kind, ""), key(kind, "\uffff")).values().stream()
-                    .map(stored -> kind.cast(Objects.requireNonNull(stored.item())))
+            return definitions.subMap(key(kind, ""), key(kind, "\uffff")).values().stream()
+                    .map(kind::cast)
+                    .toList();
+        }
+
+        List<JobRun> allRuns() {
+            return runsByTypeAndGroup.values().stream()
+                    .flatMap(runs -> runs.values().stream())
                     .toList();
         }
 
@@ -390,6 +406,8 @@ final class JobStore {
                 if (run.isOpen() && run.state().messageId() != 0) {
                     openRunsByMessage.put(MessageKey.of(run), run);
                 }
+            } else if (stored.item() != null) {
+                definitions.put(key, stored.item());
             }
         }
 
@@ -398,6 +416,8 @@ final class JobStore {
             removeFromIndexes(removed);
             if (removed != null && removed.item() instanceof JobRun run) {
                 listener.onRemoved(run);
+            } else if (removed != null && removed.item() != null) {
+                definitions.remove(key);
             }
         }
 
@@ -441,6 +461,7 @@ final class JobStore {
 
         private void clearCache() {
             items.clear();
+            definitions.clear();
             runsByTypeAndGroup.clear();
             openRunsByMessage.clear();
             unstoredRuns.clear();

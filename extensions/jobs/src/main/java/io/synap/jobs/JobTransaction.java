@@ -99,7 +99,7 @@ final class JobTransaction {
     /**
      * Reads the reply; empty if the transaction has aborted.
      *
-     * @throws SynapException the error of the items, or DURABILITY_UNKNOWN if an acknowledgement has failed after them
+     * @throws SynapException the refusal of the items, or DURABILITY_UNKNOWN if only some steps may have written
      */
     Optional<Outcome> outcomeOf(Value reply) {
         Value steps = reply.get("results");
@@ -109,14 +109,14 @@ final class JobTransaction {
         List<Value> results = steps.elements();
         Value events = results.getFirst().get("events");
         if (events.isNull()) {
-            throw errorOf(results.getFirst()).orElseThrow();
+            SynapException error = errorOf(results.getFirst()).orElseThrow();
+            // Only these errors keep the later steps from writing.
+            throw error.code().isCapacityRefusal() ? error : partlyExecuted(error);
         }
         int afterAcks = 1 + receiptsByQueue.size();
         for (Value ack : results.subList(1, afterAcks)) {
             errorOf(ack).ifPresent(error -> {
-                throw new SynapException(
-                        ErrorCode.DURABILITY_UNKNOWN,
-                        "the request may have been executed, in whole or in part: " + error.getMessage());
+                throw partlyExecuted(error);
             });
         }
         return Optional.of(new Outcome(
@@ -125,8 +125,14 @@ final class JobTransaction {
                 results.subList(results.size() - publishes.size(), results.size())));
     }
 
+    private static SynapException partlyExecuted(SynapException cause) {
+        return new SynapException(
+                ErrorCode.DURABILITY_UNKNOWN,
+                "the request may have been executed, in whole or in part: " + cause.getMessage());
+    }
+
     /** Returns the error of a step; empty if it has succeeded. */
-    static Optional<SynapException> errorOf(Value result) {
+    private static Optional<SynapException> errorOf(Value result) {
         return result.get("code")
                 .textIfAny()
                 .map(code ->

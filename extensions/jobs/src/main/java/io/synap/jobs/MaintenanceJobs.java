@@ -103,7 +103,7 @@ final class MaintenanceJobs {
             }
         }
         int runs = jobStore.callLocked(contents -> {
-            List<JobRun> old = contents.list(JobRun.class).stream()
+            List<JobRun> old = contents.allRuns().stream()
                     .filter(run -> !run.isOpen() && run.state().endedMs() < now - historyMillis)
                     .toList();
             contents.removeRuns(old);

@@ -31,6 +31,7 @@ public interface AsyncCall {
      */
     CompletionStage<?> beginWait();
 
+    /** Sends the reply. The calls whose writes it shows must have returned. */
     void complete(ExtensionReply reply);
 
     /** Reports the failure as if {@link ExtensionHandler#handle} had thrown it. */

@@ -23,6 +23,7 @@ final class ExtensionCall<T> implements AsyncCall {
     private final Function<ExtensionReply, T> encode;
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final CompletableFuture<Boolean> waitEnd = new CompletableFuture<>();
+    private volatile boolean isAnsweredLater;
 
     /** @param isRevoked whether the cluster member that forwarded the request has given up on it */
     ExtensionCall(
@@ -42,6 +43,11 @@ final class ExtensionCall<T> implements AsyncCall {
 
     CompletableFuture<T> result() {
         return result;
+    }
+
+    /** Whether the reply has come from {@link #complete}. */
+    boolean isAnsweredLater() {
+        return isAnsweredLater;
     }
 
     RequestEffects effects() {
@@ -91,6 +97,7 @@ final class ExtensionCall<T> implements AsyncCall {
 
     @Override
     public void complete(ExtensionReply reply) {
+        isAnsweredLater = true;
         try {
             completeEncoded(encode(reply));
         } catch (RuntimeException e) {

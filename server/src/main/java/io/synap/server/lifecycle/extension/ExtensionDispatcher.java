@@ -171,9 +171,11 @@ public final class ExtensionDispatcher {
                 request, caller.effects(), heap, call.revocationCheck(), call.remainingWaitMillis(waitMillis), encode);
         runInOrder(command, call, () -> host.execute(command, running));
         call.await(running.result(), result -> {
-            if (command.writes()) {
-                // The handler wrote through its own client. Count those writes as this call's, so that the reply meets
-                // its durability requirement.
+            // The handler wrote through its own client. Count those writes as this call's, so that the reply meets its
+            // durability requirement.
+            if (command.writes() && running.isAnsweredLater()) {
+                access.adoptSyncedShardWrites(ExtensionHost.EXTENSION_SHARD);
+            } else if (command.writes()) {
                 access.holdReplyForShardWrites(ExtensionHost.EXTENSION_SHARD);
             }
             respond.accept(result);

@@ -7,8 +7,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +38,11 @@ class JobWaitClusterTest {
             for (int i = 0; i < WAITS; i++) {
                 assertThat(succeeded(socket.next()).path("result").asInt()).isEqualTo(7);
             }
+
+            CompletableFuture<HttpResponse<String>> overHttp =
+                    cluster.request(follower, "POST", "/jobs/mail/run", "{'wait_ms':60000}");
+            complete(cluster, follower, 9);
+            assertThat(overHttp.join().body()).contains("\"result\":9");
 
             socket.send("jobs.run", "{'type':'mail','key':'moved','wait_ms':60000}");
             assertThat(succeeded(socket.ask("jobs.get_run", "{'id':'mail:moved'}")).path("status").asText()).isEqualTo("waiting");

@@ -245,7 +245,7 @@ public final class WriteFaultAgent {
     public static void onCallCreated(Object call) {
         if (trial != null) {
             Set<String> stack = stack();
-            if (stack.contains("ExtensionThreadPools") || stack.contains("RemoteCommandServer")) {
+            if (Stream.of("ExtensionThreadPools", "JobGroupCommit", "RemoteCommandServer").anyMatch(stack::contains)) {
                 REQUEST_CALLS.add(call);
             }
         }

@@ -137,6 +137,8 @@ final class OpenApiRequestMutator {
     /** Those with the least and the greatest value of a field, and with each value of an enumeration. */
     List<Request> boundaries() {
         return all().stream()
+                // The longest wait would take a minute.
+                .filter(field -> !field.name().equals("wait_ms"))
                 .flatMap(field -> Stream.concat(
                                 limits(field.schema(), 0),
                                 field.schema().path("enum").valueStream())
