@@ -123,6 +123,9 @@ final class QueueClientTest {
                 .fairnessEvery(8)
                 .deadLettersMax(77)
                 .deadLetterRetention(Duration.ofHours(1))
+                .inFlightMax(5)
+                .rateMax(100)
+                .ratePeriod(Duration.ofSeconds(2))
                 .paused(false);
         assertThat(queues.create("set", wanted)).isTrue();
         QueueSettings settings = queues.stats("set").settings();

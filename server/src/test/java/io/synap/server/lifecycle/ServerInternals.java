@@ -100,6 +100,21 @@ public final class ServerInternals {
                         machine.joinStrategy()));
     }
 
+    /** Starts a server whose engine time, and not only its wall clock, follows this clock. */
+    public static SynapServer startWithEngineClock(SynapConfig config, Clock clock) throws IOException {
+        ServerPlatform machine = ServerPlatform.ofMachine();
+        return SynapServer.startQuarantiningDamagedData(
+                LoadedConfig.of(config),
+                new ServerPlatform(
+                        ClockSources.of(clock),
+                        machine.schedulers(),
+                        machine.files(),
+                        machine.transports(),
+                        machine.raft(),
+                        machine.gridTransports(),
+                        machine.joinStrategy()));
+    }
+
     /** Starts a server that never has a {@link DelayedQuorum}. */
     public static SynapServer startWithClock(SynapConfig config, Clock clock) throws IOException {
         return SynapServer.start(TestEventLoops.applyTo(config), clock);

@@ -333,7 +333,7 @@ public final class QueueDescriptors {
             .route(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
             .takes(optional(MESSAGE_ID, QueueFields.MESSAGE_IDS, QueueFields.DEAD_IDS))
-            .returns(optional(SUCCESS, DeliveryFields.RESULTS))
+            .returns(optional(SUCCESS, ITEM_RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
             .withMetricLabel("purge")
             .route(REMOVE_DEAD_ROUTE);

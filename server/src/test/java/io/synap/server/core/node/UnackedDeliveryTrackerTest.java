@@ -48,7 +48,8 @@ final class UnackedDeliveryTrackerTest {
     void closeDuringRedeliveryLeaksNoSlotOfTheNextSubscription() throws InterruptedException {
         int messages = 50_000;
         UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
-        UnackedDeliveryTracker.Holder closing = tracker.open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder closing =
+                tracker.open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
         UnackedDeliveryTracker.Holder next = tracker.open(new byte[] {'q'}, CONSUMER, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= messages; id++) {
             closing.add(id, 1);

@@ -7,6 +7,7 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +40,9 @@ final class QueueLimitsAndWorkersTest {
     private final List<AutoCloseable> connections = new ArrayList<>();
     private TestServer server;
 
+    /** Each test has its own queue, because a recreated queue continues its message ids. */
+    private String queue = "";
+
     @BeforeAll
     void start() throws IOException {
         server = start("persistence.enabled=false");
@@ -46,7 +51,12 @@ final class QueueLimitsAndWorkersTest {
     private TestServer start(String persistence) throws IOException {
         List<String> settings =
                 List.of(persistence, "http.port=0", "resp.port=0", "metrics.host=false", "server.event_loops=4");
-        return TestServer.start(SynapConfig.load(null, Map.of(), settings), clock);
+        return TestServer.of(ServerInternals.startWithEngineClock(SynapConfig.load(null, Map.of(), settings), clock));
+    }
+
+    @BeforeEach
+    void chooseQueue() {
+        queue += "q";
     }
 
     @AfterEach
@@ -55,7 +65,7 @@ final class QueueLimitsAndWorkersTest {
             connection.close();
         }
         connections.clear();
-        server.redis("QDELETE", "q");
+        server.redis("QDELETE", queue);
         awaitWaiters(0);
     }
 
@@ -66,7 +76,7 @@ final class QueueLimitsAndWorkersTest {
     }
 
     private JsonNode ask(String request) {
-        return server.ask(request.replace('\'', '"').replace("~", "/api/v1/queues/q"));
+        return server.ask(request.replace('\'', '"').replace("~", "/api/v1/queues/" + queue));
     }
 
     private void publish(int count) {
@@ -83,7 +93,7 @@ final class QueueLimitsAndWorkersTest {
         JsonWebSocketClient socket = socket();
         socket.ask(
                 "queue.subscribe",
-                "{'queue':'q','consumer':'%s','prefetch':%d,'batch':100}".formatted(consumer, prefetch));
+                "{'queue':'%s','consumer':'%s','prefetch':%d,'batch':100}".formatted(queue, consumer, prefetch));
         return socket;
     }
 
@@ -94,7 +104,8 @@ final class QueueLimitsAndWorkersTest {
     }
 
     private void awaitWaiters(int count) {
-        Eventually.until(() -> server.node().waiters().queueWaiterCount("q".getBytes(StandardCharsets.UTF_8)) == count);
+        Eventually.until(
+                () -> server.node().waiters().queueWaiterCount(queue.getBytes(StandardCharsets.UTF_8)) == count);
     }
 
     private JsonNode stats() {
@@ -107,11 +118,11 @@ final class QueueLimitsAndWorkersTest {
         publish(10);
         ask("POST ~/receive {'consumer':'first'}");
         RespClient redis = resp();
-        redis.send("QRECEIVE", "q", "resp", "WAIT", "30000");
+        redis.send("QRECEIVE", queue, "resp", "WAIT", "30000");
         redis.flush();
         awaitWaiters(1);
         JsonWebSocketClient poller = socket();
-        poller.send("queue.receive", "{'queue':'q','consumer':'poll','wait_ms':30000}");
+        poller.send("queue.receive", "{'queue':'" + queue + "','consumer':'poll','wait_ms':30000}");
         awaitWaiters(2);
         JsonWebSocketClient subscriber = subscribe("push", 1);
         awaitWaiters(3);
@@ -119,14 +130,14 @@ final class QueueLimitsAndWorkersTest {
         ask("POST ~/messages/1/ack");
         assertThat(String.valueOf(redis.receive())).startsWith("[[2-1,");
         // Each worker asks again in the packet of its ack, which would always be sooner than a waiter's wake-up.
-        redis.send("QACK", "q", "2-1");
-        redis.send("QRECEIVE", "q", "resp", "WAIT", "30000");
+        redis.send("QACK", queue, "2-1");
+        redis.send("QRECEIVE", queue, "resp", "WAIT", "30000");
         redis.flush();
         assertThat(poller.next().findPath("receipt").asText()).isEqualTo("3-1");
         Eventually.until(
                 () -> stats().path("workers").findValuesAsText("consumer").contains("resp"));
-        poller.send("queue.ack", "{'queue':'q','receipt':'3-1'}");
-        poller.send("queue.receive", "{'queue':'q','consumer':'poll','wait_ms':30000}");
+        poller.send("queue.ack", "{'queue':'" + queue + "','receipt':'3-1'}");
+        poller.send("queue.receive", "{'queue':'" + queue + "','consumer':'poll','wait_ms':30000}");
         assertThat(subscriber.next().findPath("receipt").asText()).isEqualTo("4-1");
         ask("POST ~/messages/4/ack");
         assertThat(redis.receive()).isEqualTo(1L);
@@ -139,10 +150,10 @@ final class QueueLimitsAndWorkersTest {
         ask("PUT ~ {'in_flight_max':5,'prefetch':1}");
         publish(2);
         ask("POST ~/receive {'consumer':'full'}");
-        socket().send("queue.receive", "{'queue':'q','consumer':'full','wait_ms':30000}");
+        socket().send("queue.receive", "{'queue':'" + queue + "','consumer':'full','wait_ms':30000}");
         awaitWaiters(1);
         RespClient redis = resp();
-        assertThat(String.valueOf(redis.call("QRECEIVE", "q", "free", "WAIT", "3600000")))
+        assertThat(String.valueOf(redis.call("QRECEIVE", queue, "free", "WAIT", "3600000")))
                 .startsWith("[[2-1,");
     }
 
@@ -170,9 +181,9 @@ final class QueueLimitsAndWorkersTest {
         publish(10);
         RespClient redis = resp();
         redis.call("MULTI");
-        redis.call("QRECEIVE", "q", "c", "COUNT", "2", "WAIT", "30000");
+        redis.call("QRECEIVE", queue, "c", "COUNT", "2", "WAIT", "30000");
         assertThat(String.valueOf(redis.call("EXEC"))).contains("1-1", "2-1");
-        assertThat(redis.call("EVAL", "return #redis.call('QRECEIVE', KEYS[1], 'c', 'COUNT', 500)", "1", "q"))
+        assertThat(redis.call("EVAL", "return #redis.call('QRECEIVE', KEYS[1], 'c', 'COUNT', 500)", "1", queue))
                 .isEqualTo(1L);
         assertThat(stats().path("consumed").asInt()).isEqualTo(3);
     }
@@ -190,7 +201,7 @@ final class QueueLimitsAndWorkersTest {
                 CompletableFuture.supplyAsync(() -> ask("POST ~/receive {'consumer':'both','wait_ms':30000}"));
         awaitWaiters(3);
         RespClient redis = resp();
-        redis.send("QRECEIVE", "q", "resp", "WAIT", "30000");
+        redis.send("QRECEIVE", queue, "resp", "WAIT", "30000");
         redis.flush();
         awaitWaiters(4);
         assertThat(stats().path("workers").toString().replace('"', '\'').replace(Long.toString(now), "NOW"))
@@ -205,7 +216,7 @@ final class QueueLimitsAndWorkersTest {
         first.close();
         redis.close();
         Eventually.until(() -> stats().path("workers_connected").asInt() == 3);
-        server.redis("QDELETE", "q");
+        server.redis("QDELETE", queue);
         assertThat(poll.get().path("code").asText()).isEqualTo("QUEUE_NOT_FOUND");
     }
 
@@ -215,7 +226,7 @@ final class QueueLimitsAndWorkersTest {
         publish(130);
         RespClient redis = resp();
         for (int i = 0; i < 130; i++) {
-            redis.call("QRECEIVE", "q", "c" + i);
+            redis.call("QRECEIVE", queue, "c" + i);
         }
         assertThat(stats().path("workers")).hasSize(100);
         assertThat(stats().path("workers_connected").asInt()).isEqualTo(130);
