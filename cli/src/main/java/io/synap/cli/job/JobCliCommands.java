@@ -1,5 +1,8 @@
 package io.synap.cli.job;
 
+import static io.synap.cli.job.JobCliActions.PAYLOAD;
+import static io.synap.cli.job.JobCliActions.PRINT_RUN_ID;
+
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
@@ -10,8 +13,8 @@ import java.util.List;
 public final class JobCliCommands {
     private static final CliParameter<String> TYPE = CliParameter.text("TYPE", "type", "");
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<String> PAYLOAD =
-            CliParameter.json("--payload JSON", "payload", "The job's payload.");
+    private static final CliParameter<Boolean> UPSERT =
+            CliParameter.flag("--upsert", "upsert", "If it exists, apply the given settings instead of failing.");
     private static final CliParameter<String> ZONE =
             CliParameter.text("--time-zone ZONE", "time_zone", "Time zone, such as Europe/Berlin; default: UTC.");
     private static final CliParameter<String> CRON = CliParameter.text(
@@ -19,8 +22,6 @@ public final class JobCliCommands {
     private static final CliParameter<String> TYPE_FILTER =
             CliParameter.text("--type TYPE", "type", "Filter by job type.");
     private static final CliResultPrinter PRINT_OK = CliResultPrinter.done("OK");
-    private static final CliResultPrinter PRINT_RUN_ID =
-            CliResultPrinter.done(run -> run.get("id").text());
 
     private static final List<CliParameter<?>> JOB_TYPE_OPTIONS = List.of(
             CliParameter.text("--description TEXT", "description", "Description of the job type."),
@@ -29,11 +30,21 @@ public final class JobCliCommands {
             CliParameter.number("--concurrency COUNT", "concurrency", "Maximum number of concurrent webhook calls."),
             CliParameter.number("--attempts COUNT", "attempts_max", "Maximum attempts before a job is dead-lettered."),
             CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."),
-            CliParameter.time("--lease TIME", "timeout_ms", "Timeout of an attempt."));
+            CliParameter.time("--lease TIME", "timeout_ms", "Timeout of an attempt."),
+            CliParameter.number(
+                    "--in-flight-max COUNT", "in_flight_max", "Maximum jobs that all workers hold; 0 for no limit."),
+            CliParameter.number("--rate-max COUNT", "rate_max", "Maximum deliveries in each period; 0 for no limit."),
+            CliParameter.time("--rate-period TIME", "rate_period_ms", "The period of --rate-max; default: 1s."));
 
     private static final List<CliParameter<?>> SCHEDULE_OPTIONS = List.of(
             ZONE,
             PAYLOAD,
+            CliParameter.choice(
+                    "--overlap POLICY",
+                    "overlap",
+                    "Whether a tick starts a job while the previous one has not ended: allow or skip.",
+                    "allow",
+                    "skip"),
             CliParameter.time("--jitter TIME", "jitter_ms", "Maximum jitter that is added to a tick."),
             CliParameter.choice(
                     "--missed POLICY",
@@ -53,31 +64,44 @@ public final class JobCliCommands {
                         "jobs", "Run jobs on demand or on a schedule, and view their history.")
                 .add(schedules());
         jobs.command("list", "List the job types.")
-                .lists("jobs.list", new TableColumns("type", "handler", "waiting", "running", "dead_letters"));
+                .lists(
+                        "jobs.list",
+                        new TableColumns("type", "handler", "waiting", "running", "dead_letters")
+                                .column("workers", "workers_connected"));
         jobs.command("create", "Create a job type. The secret of a webhook is shown only here.", TYPE)
-                .with(CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
-                        .required())
+                .with(
+                        CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
+                                .required(),
+                        UPSERT)
                 .with(JOB_TYPE_OPTIONS)
                 .calls(
                         "jobs.create_type",
                         CliResultPrinter.done(
                                 created -> created.get("secret").textIfAny().orElse("OK")));
-        jobs.command("show", "Show a job type.", TYPE).calls("jobs.get_type", CliResultPrinter.result());
+        jobs.command("show", "Show a job type.", TYPE).calls("jobs.get_type", JobCliActions::printDetails);
+        jobs.command("workers", "List the connected workers of a job type.", TYPE)
+                .runs(JobCliActions::listWorkers);
         jobs.command("change", "Change a job type.", TYPE)
                 .with(JOB_TYPE_OPTIONS)
                 .calls("jobs.update_type", PRINT_OK);
         jobs.command("delete", "Delete a job type with its queue and its history.", TYPE)
                 .calls("jobs.delete_type", PRINT_OK);
+        addRunCommands(jobs);
+        return jobs;
+    }
+
+    private static void addRunCommands(CliCommandGroup jobs) {
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
-                        CliParameter.time("--delay TIME", "delay_ms", "Delivery delay."),
-                        CliParameter.text(
-                                "--once KEY",
-                                "key",
-                                "Idempotency key: publish nothing if the history has a job with this key."),
-                        CliParameter.text("--correlation-id ID", "correlation_id", "Correlation ID."),
-                        CliParameter.text("--causation-id ID", "causation_id", "Causation ID."))
-                .calls("jobs.run", PRINT_RUN_ID);
+                        JobCliActions.DELAY,
+                        JobCliActions.KEY,
+                        JobCliActions.CORRELATION_ID,
+                        JobCliActions.CAUSATION_ID,
+                        JobCliActions.WAIT)
+                .runs(JobCliActions::run);
+        jobs.command("wait", "Wait until a job has ended, and print its result.", ID, JobCliActions.TIMEOUT)
+                .runs(JobCliActions::await);
+        jobs.command("cancel", "Cancel a job that waits or runs.", ID).calls("jobs.cancel", JobCliActions::printCancel);
         jobs.command(
                         "progress",
                         "Report the progress or the result of a received job.",
@@ -86,7 +110,8 @@ public final class JobCliCommands {
                 .with(
                         CliParameter.number("--percent NUMBER", "progress", "Progress, from 0 to 100."),
                         CliParameter.text("--note TEXT", "note", "Progress message."),
-                        CliParameter.json("--result JSON", "result", "The job's result."))
+                        CliParameter.json("--result JSON", "result", "The job's result."),
+                        CliParameter.flag("--complete", "complete", "Also acknowledge the job, which completes it."))
                 .calls("jobs.report", PRINT_OK);
         jobs.command("history", "List job runs, the newest first.", TYPE_FILTER)
                 .with(CliParameter.text("--status STATUS", "status", "Filter by status, such as dead."))
@@ -95,8 +120,7 @@ public final class JobCliCommands {
                         new TableColumns("id", "type", "status", "attempts")
                                 .instant("created", "created_ms")
                                 .column("last_error"));
-        jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", CliResultPrinter.result());
-        return jobs;
+        jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", JobCliActions::printDetails);
     }
 
     private static CliCommandGroup schedules() {
@@ -109,7 +133,7 @@ public final class JobCliCommands {
                                 .instant("next", "next_ms")
                                 .column("last_error"));
         schedules
-                .command("create", "Create a schedule.", ID, TYPE, CRON.required())
+                .command("create", "Create a schedule.", ID, TYPE, CRON.required(), UPSERT)
                 .with(SCHEDULE_OPTIONS)
                 .calls("jobs.create_schedule", PRINT_OK);
         schedules.command("show", "Show a schedule.", ID).calls("jobs.get_schedule", CliResultPrinter.result());

@@ -137,6 +137,7 @@ class CliCommandCoverageTest {
         jobs.update_type             jobs change
         jobs.delete_type             jobs delete
         jobs.run                     jobs run
+        jobs.cancel                  jobs cancel
         jobs.report                  jobs progress
         jobs.list_runs               jobs history
         jobs.get_run                 jobs status
