@@ -80,7 +80,7 @@ final class JobCancelWatch {
 
     private CompletionStage<Value> longPoll() {
         Duration wait = calls.longPollMax();
-        earlyUntilNanos = System.nanoTime() + wait.toNanos() / 2;
+        earlyUntilNanos = JobCommands.immediateUntilNanos(wait);
         return JobCommands.longPoll(caller, JobCommands.GET_RUN, JobCommands.id(id), wait);
     }
 

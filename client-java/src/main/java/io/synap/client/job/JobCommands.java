@@ -40,6 +40,7 @@ final class JobCommands {
     static final Command RUN_SCHEDULE = Command.once("jobs.run_schedule");
     static final Command GET_TIMES = Command.repeatable("jobs.get_times");
 
+    private static final Duration IMMEDIATE_REPLY = Duration.ofMillis(250);
     private static final Duration PAUSE_MIN = Duration.ofMillis(50);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
@@ -56,6 +57,14 @@ final class JobCommands {
     /** Sends a command that the server answers when the job has ended, or else after the wait. */
     static CompletionStage<Value> longPoll(Caller caller, Command command, Arguments arguments, Duration wait) {
         return caller.call(command, arguments.copy().integer("wait_ms", wait.toMillis()), wait, WireValue::tree);
+    }
+
+    /**
+     * Returns the time before which the reply to a long poll that is sent now counts as immediate. A later reply shows that
+     * the server has waited, even if a failover or a token renewal has ended the wait early.
+     */
+    static long immediateUntilNanos(Duration wait) {
+        return System.nanoTime() + Math.min(wait.toNanos() / 2, IMMEDIATE_REPLY.toNanos());
     }
 
     /** Sends an idempotent call, and repeats it within the caller's deadline while its outcome is unknown. */

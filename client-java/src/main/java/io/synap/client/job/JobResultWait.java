@@ -89,7 +89,7 @@ final class JobResultWait<R> {
         long remainingMillis = Math.max(0, remaining().toMillis()) + 1;
         Duration wait =
                 Duration.ofMillis(Math.min(limits.resultWaits.longPollMax().toMillis(), remainingMillis));
-        earlyUntilNanos = System.nanoTime() + wait.toNanos() / 2;
+        earlyUntilNanos = JobCommands.immediateUntilNanos(wait);
         return arguments == null
                 ? JobCommands.longPoll(caller, JobCommands.GET_RUN, JobCommands.id(id), wait)
                 : JobCommands.longPoll(caller, JobCommands.RUN, arguments, wait);
