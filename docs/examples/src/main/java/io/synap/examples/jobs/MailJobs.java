@@ -2,63 +2,56 @@ package io.synap.examples.jobs;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.JsonCodec;
+import io.synap.client.job.JobFailedException;
+import io.synap.client.job.JobTypeSettings;
+import io.synap.client.job.Jobs;
+import io.synap.client.job.RunOptions;
 import io.synap.client.queue.BlockingDeadLetters;
-import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
-import io.synap.client.queue.PublishOptions;
-import io.synap.client.queue.QueueSettings;
-import io.synap.client.queue.Queues;
 import io.synap.client.queue.RedriveOptions;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 
 /**
  * Sends mail in the background. Thread-safe.
  *
- * <p>The application adds a mail to a queue and continues. Workers, in any number of processes, receive the mails and
- * deliver them. If that fails, it is tried again after 50 ms, 100 ms and so on. After three failed attempts, or at once
- * if another attempt cannot succeed, the mail becomes a dead letter, which can be inspected and sent again.
+ * <p>The application starts a job for each mail and continues. Workers, in any number of processes, deliver at most 100
+ * mails a second together. If that fails, it is tried again after 50 ms and 100 ms. After three failed attempts, or at once
+ * if another attempt cannot succeed, the job becomes a dead letter, which can be sent again.
  */
 public final class MailJobs {
-    private static final String QUEUE = "mail";
-    private static final int LETTERS_MAX = 100;
+    private static final String TYPE = "mail";
     /** Failures are expected here; mails that could not be delivered become dead letters. */
     private static final WorkerListener SILENT = new WorkerListener() {};
 
-    private final Queues<Mail> queues;
-    private final BlockingQueues<Mail> waiting;
-    private final BlockingDeadLetters<Mail> letters;
+    private final Jobs<Mail, String> jobs;
+    private final BlockingDeadLetters<String> letters;
 
-    /** Creates the queue if it does not exist. */
+    /** Creates the job type if it does not exist. */
     public MailJobs(SynapClient client) {
-        this.queues = client.queues(JsonCodec.of(Mail.class));
-        this.waiting = queues.blocking();
-        this.letters = queues.deadLetters().blocking();
-        waiting.create(
-                QUEUE,
-                QueueSettings.none()
-                        .lease(Duration.ofSeconds(10))
-                        .maxDeliveries(3)
-                        .backoff(Duration.ofMillis(50), Duration.ofSeconds(5)));
+        this.jobs = client.jobs(JsonCodec.of(Mail.class));
+        this.letters = client.queues().deadLetters().blocking();
+        jobs.blocking()
+                .declareType(
+                        TYPE,
+                        JobTypeSettings.none().backoff(Duration.ofMillis(50)).rateMax(100));
     }
 
     /**
-     * Adds a mail to the queue.
+     * Starts the job for a mail, and returns its id.
      *
-     * @param id a mail with the same id is sent only once, even if this method is called again
+     * @param key a mail with the same key is sent only once, even if this method is called again
      */
-    public void send(String id, Mail mail) {
-        waiting.publish(QUEUE, mail, PublishOptions.none().dedupId(id));
+    public String send(String key, Mail mail) {
+        return jobs.blocking().run(TYPE, mail, RunOptions.none().key(key)).id();
     }
 
     /** Delivers mails, eight at a time, until the worker is closed. */
     public Worker deliverTo(MailServer server) {
-        return queues.worker(QUEUE).concurrency(8).listener(SILENT).handle(delivery -> {
-            Mail mail = delivery.payload();
+        return jobs.worker(TYPE).concurrency(8).listener(SILENT).handle(job -> {
+            Mail mail = job.payload();
             if (!mail.to().contains("@")) {
                 throw new PermanentFailureException("no address: " + mail.to());
             }
@@ -66,16 +59,18 @@ public final class MailJobs {
         });
     }
 
-    /** The mails that could not be delivered, with the reasons. */
-    public List<String> failed() {
-        return letters.list(QUEUE, DeadLetterFilter.all(), LETTERS_MAX, Optional.empty()).letters().stream()
-                .map(letter -> letters.get(QUEUE, letter.messageId()).payload().to() + ": "
-                        + letter.lastError().orElse("?"))
-                .toList();
+    /** Waits until a mail's job has ended. Returns "delivered", or why it was not. */
+    public String outcome(String id) {
+        try {
+            jobs.blocking().waitFor(id, Duration.ofSeconds(30));
+            return "delivered";
+        } catch (JobFailedException e) {
+            return String.valueOf(e.getMessage());
+        }
     }
 
     /** Tries again to send the mails that could not be delivered. */
     public void sendAgain() {
-        letters.redrive(QUEUE, DeadLetterFilter.all(), RedriveOptions.none());
+        letters.redrive(Jobs.queueOf(TYPE), DeadLetterFilter.all(), RedriveOptions.none());
     }
 }

@@ -1,4 +1,4 @@
-/** A job queue that sends mail in the background, with retries and dead letters. Start with {@code MailJobs}. */
+/** Jobs that send mail in the background, with retries and dead letters. Start with {@code MailJobs}. */
 @NullMarked
 package io.synap.examples.jobs;
 

@@ -4,6 +4,7 @@ import static io.synap.examples.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
+import io.synap.client.job.JobType;
 import io.synap.client.work.Worker;
 import io.synap.examples.ExampleServer;
 import java.io.IOException;
@@ -37,39 +38,33 @@ final class MailJobsTest {
         try (ExampleServer server = ExampleServer.start(folder);
                 SynapClient client = SynapClient.connect(server.endpoint())) {
             MailJobs jobs = new MailJobs(client);
-            jobs.send("1", new Mail("ann@example.org", "Welcome"));
-            jobs.send("1", new Mail("ann@example.org", "Welcome"));
-            jobs.send("2", new Mail("eve@example.org", "Welcome"));
-            jobs.send("3", new Mail("nowhere", "Welcome"));
+            String ann = jobs.send("1", new Mail("ann@example.org", "Welcome"));
+            assertThat(jobs.send("1", new Mail("ann@example.org", "Welcome"))).isEqualTo(ann);
+            String eve = jobs.send("2", new Mail("eve@example.org", "Welcome"));
+            String nowhere = jobs.send("3", new Mail("nowhere", "Welcome"));
             try (Worker worker = jobs.deliverTo(moody)) {
-                await().until(() -> jobs.failed().size() == 2 && !delivered.isEmpty());
-                assertThat(delivered).extracting(Mail::to).containsExactly("ann@example.org");
-                assertThat(jobs.failed())
-                        .anySatisfy(letter -> assertThat(letter)
-                                .startsWith("eve@example.org: ")
-                                .contains("busy"));
-                assertThat(jobs.failed())
-                        .anySatisfy(letter ->
-                                assertThat(letter).startsWith("nowhere: ").contains("no address"));
+                assertThat(jobs.outcome(ann)).isEqualTo("delivered");
+                assertThat(jobs.outcome(eve)).contains("is dead", "busy");
+                assertThat(jobs.outcome(nowhere)).contains("is dead", "no address");
 
                 repaired.set(true);
                 jobs.sendAgain();
-                await().until(() -> delivered.size() == 2 && jobs.failed().size() == 1);
-                assertThat(worker.figures().handled()).isEqualTo(2);
+                await().until(() -> jobs.outcome(eve).equals("delivered")
+                        && worker.figures().handled() == 2);
             }
             assertThat(delivered).extracting(Mail::to).containsExactly("ann@example.org", "eve@example.org");
         }
     }
 
     @Test
-    void exampleProgramMovesMailWithAnInvalidAddressToTheDeadLetterQueue() throws InterruptedException {
+    void exampleProgramCanBeStartedTwiceAndSendsEachMailOnce() {
         try (ExampleServer server = ExampleServer.start(folder)) {
             JobsMain.main(new String[] {server.endpoint()});
+            JobsMain.main(new String[] {server.endpoint()});
             try (SynapClient client = SynapClient.connect(server.endpoint())) {
-                assertThat(new MailJobs(client).failed())
-                        .singleElement()
-                        .asString()
-                        .contains("no address: nowhere");
+                assertThat(client.jobs().blocking().getType("mail"))
+                        .extracting(JobType::completed, JobType::deadLetters, JobType::waiting)
+                        .containsExactly(2L, 1L, 0L);
             }
         }
     }
