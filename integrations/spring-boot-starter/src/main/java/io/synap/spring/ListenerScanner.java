@@ -2,6 +2,10 @@ package io.synap.spring;
 
 import io.micrometer.observation.ObservationRegistry;
 import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.job.JobTypeSettings;
+import io.synap.client.job.JobWorkerSetup;
+import io.synap.client.job.ScheduleSettings;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.WorkerSetup;
@@ -9,10 +13,15 @@ import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.GroupWorkerBuilder;
 import io.synap.client.room.SharedGroupSettings;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -62,7 +71,8 @@ final class ListenerScanner {
     private static List<Method> listenerMethods(Class<?> type) {
         ReflectionUtils.MethodFilter isListener =
                 method -> AnnotatedElementUtils.hasAnnotation(method, QueueListener.class)
-                        || AnnotatedElementUtils.hasAnnotation(method, GroupListener.class);
+                        || AnnotatedElementUtils.hasAnnotation(method, GroupListener.class)
+                        || AnnotatedElementUtils.hasAnnotation(method, JobListener.class);
         try {
             return type.getName().startsWith("org.springframework.")
                     ? List.of()
@@ -78,6 +88,7 @@ final class ListenerScanner {
         String name = beanName + "." + method.getName();
         QueueListener queue = AnnotatedElementUtils.findMergedAnnotation(method, QueueListener.class);
         GroupListener group = AnnotatedElementUtils.findMergedAnnotation(method, GroupListener.class);
+        JobListener job = AnnotatedElementUtils.findMergedAnnotation(method, JobListener.class);
         ObservationRegistry observations =
                 beans.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP);
         try {
@@ -88,7 +99,10 @@ final class ListenerScanner {
             if (group != null) {
                 endpoints.add(groupEndpoint(name, group, target));
             }
-        } catch (IllegalArgumentException | IllegalStateException e) {
+            if (job != null) {
+                endpoints.add(jobEndpoint(name, job, target));
+            }
+        } catch (IllegalArgumentException | IllegalStateException | DateTimeException e) {
             throw new IllegalStateException("the listener " + name + " is invalid: " + e.getMessage(), e);
         }
     }
@@ -97,8 +111,11 @@ final class ListenerScanner {
         String queue = resolve(listener.queue());
         QueueSettings limited =
                 withInteger(QueueSettings.none(), QueueSettings::maxDeliveries, listener.maxDeliveries());
+        limited = withInteger(limited, QueueSettings::inFlightMax, listener.inFlightMax());
+        limited = withInteger(limited, QueueSettings::rateMax, listener.rateMax());
+        limited = withDuration(limited, QueueSettings::ratePeriod, listener.ratePeriod());
         QueueSettings settings = withBackoff(limited, limited::backoff, listener.backoffMin(), listener.backoffMax());
-        WorkerSetup<Object> defaults = client.queues(codecs.forType(method.payloadType(Delivery.class)))
+        WorkerSetup<Object> defaults = client.queues(codecs.forType(method.messageType(Delivery.class)))
                 .worker(queue)
                 .concurrency(Integer.parseInt(resolve(listener.concurrency())))
                 .grace(grace);
@@ -117,7 +134,7 @@ final class ListenerScanner {
         SharedGroupSettings settings =
                 withBackoff(limited, limited::backoff, listener.backoffMin(), listener.backoffMax());
         int concurrency = Integer.parseInt(resolve(listener.concurrency()));
-        GroupWorkerBuilder<Object> defaults = client.rooms(codecs.forType(method.payloadType(GroupDelivery.class)))
+        GroupWorkerBuilder<Object> defaults = client.rooms(codecs.forType(method.messageType(GroupDelivery.class)))
                 .worker(room, group)
                 .concurrency(concurrency)
                 .prefetch(Math.max(PREFETCH_MIN, PREFETCH_PER_HANDLER * concurrency))
@@ -132,9 +149,59 @@ final class ListenerScanner {
                 () -> worker.handle(delivery -> method.invoke(delivery, delivery.value())));
     }
 
+    private ListenerEndpoint jobEndpoint(String name, JobListener listener, ListenerMethod method) {
+        String type = resolve(listener.type());
+        JobTypeSettings settings = jobTypeSettings(listener);
+        String cron = resolve(listener.cron());
+        ScheduleSettings schedule = scheduleSettings(listener);
+        JobWorkerSetup<Object, Object> defaults = client.jobs(
+                        jobCodec(method.jobPayloadType()), jobCodec(method.jobResultType()))
+                .worker(type)
+                .concurrency(Integer.parseInt(resolve(listener.concurrency())))
+                .grace(grace);
+        JobWorkerSetup<Object, Object> worker = withInteger(defaults, JobWorkerSetup::prefetch, listener.prefetch());
+        return new ListenerEndpoint(
+                name,
+                () -> {
+                    client.jobs().blocking().declareType(type, settings);
+                    if (!cron.isEmpty()) {
+                        client.jobs().blocking().declareSchedule(type, type, cron, schedule);
+                    }
+                },
+                () -> worker.handleWithResult(job -> method.invoke(job, job.payload())));
+    }
+
+    /** An absent parameter or result is never converted, so it needs no mapper. */
+    private Codec<Object> jobCodec(Optional<Type> type) {
+        return type.isPresent() ? codecs.json(type.get()) : codecs.forType(byte[].class);
+    }
+
+    private JobTypeSettings jobTypeSettings(JobListener listener) {
+        JobTypeSettings settings =
+                withInteger(JobTypeSettings.none(), JobTypeSettings::attemptsMax, listener.attemptsMax());
+        settings = withDuration(settings, JobTypeSettings::backoff, listener.backoff());
+        settings = withInteger(settings, JobTypeSettings::inFlightMax, listener.inFlightMax());
+        settings = withInteger(settings, JobTypeSettings::rateMax, listener.rateMax());
+        return withDuration(settings, JobTypeSettings::ratePeriod, listener.ratePeriod());
+    }
+
+    private ScheduleSettings scheduleSettings(JobListener listener) {
+        String zone = resolve(listener.zone());
+        String overlap = resolve(listener.overlap()).toUpperCase(Locale.ROOT);
+        Assert.isTrue(List.of("", "ALLOW", "SKIP").contains(overlap), "overlap must be allow or skip");
+        ScheduleSettings settings = ScheduleSettings.none();
+        settings = zone.isEmpty() ? settings : settings.timeZone(ZoneId.of(zone));
+        return overlap.isEmpty() ? settings : settings.overlap(ScheduleSettings.Overlap.valueOf(overlap));
+    }
+
     private <S> S withInteger(S settings, BiFunction<S, Integer, S> setter, String attribute) {
         String value = resolve(attribute);
         return value.isEmpty() ? settings : setter.apply(settings, Integer.valueOf(value));
+    }
+
+    private <S> S withDuration(S settings, BiFunction<S, Duration, S> setter, String attribute) {
+        String value = resolve(attribute);
+        return value.isEmpty() ? settings : setter.apply(settings, DurationStyle.detectAndParse(value));
     }
 
     private <S> S withBackoff(

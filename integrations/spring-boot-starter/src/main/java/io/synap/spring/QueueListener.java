@@ -9,7 +9,9 @@ import java.lang.annotation.Target;
 /**
  * Makes a bean's method a queue worker. The method is {@code void}, and its parameter is the payload or a
  * {@link io.synap.client.queue.Delivery} of it. Returning acknowledges the message, an exception retries it, and a
- * {@link io.synap.client.work.PermanentFailureException} dead-letters it. All attributes accept property placeholders.
+ * {@link io.synap.client.work.PermanentFailureException} dead-letters it. A
+ * {@link io.synap.client.work.PostponeException} delays it without using an attempt. All attributes accept property
+ * placeholders.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -31,4 +33,13 @@ public @interface QueueListener {
 
     /** The longest retry backoff. If both limits are empty, the server's settings stay. */
     String backoffMax() default "";
+
+    /** The number of messages that all consumers together may hold; 0 for no limit. If it is empty, the setting stays. */
+    String inFlightMax() default "";
+
+    /** The deliveries to all consumers in each {@link #ratePeriod}; 0 for no limit. If it is empty, the setting stays. */
+    String rateMax() default "";
+
+    /** The period of {@link #rateMax}, such as {@code 1m}. A queue starts with one second. */
+    String ratePeriod() default "";
 }

@@ -37,6 +37,11 @@ public final class SynapAutoConfiguration {
     }
 
     @Bean
+    SynapJobs synapJobs(SynapClient client, SynapCodecs codecs) {
+        return new SynapJobs(client, codecs);
+    }
+
+    @Bean
     SynapListeners synapListeners(
             ConfigurableListableBeanFactory beans, SynapClient client, SynapCodecs codecs, SynapProperties properties) {
         return new SynapListeners(

@@ -39,6 +39,11 @@ public final class SynapCodecs {
         if (type.equals(byte[].class)) {
             return (Codec<T>) Codec.bytes();
         }
+        return json(type);
+    }
+
+    /** Returns a JSON codec, also for {@code String}. The payloads and results of jobs need one. */
+    <T> Codec<T> json(Type type) {
         if (hasBean("tools.jackson.databind.json.JsonMapper")) {
             return Jackson3.codec(beans, type);
         }

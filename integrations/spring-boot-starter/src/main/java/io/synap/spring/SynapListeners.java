@@ -46,8 +46,8 @@ public final class SynapListeners implements SmartLifecycle {
             endpoint.declaration().run();
         } catch (SynapClientException e) {
             throw new IllegalStateException(
-                    "the listener " + endpoint.name() + " cannot declare its queue or group: " + e.getMessage()
-                            + "; synap.listener.declare=false skips the declaration",
+                    "the listener " + endpoint.name() + " cannot declare its queue, group or job type: "
+                            + e.getMessage() + "; synap.listener.declare=false skips the declaration",
                     e);
         }
     }

@@ -7,13 +7,21 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
+import io.synap.client.job.Job;
+import io.synap.client.job.JobFailedException;
+import io.synap.client.job.JobStatus;
+import io.synap.client.job.JobType;
+import io.synap.client.job.Schedule;
+import io.synap.client.job.ScheduleSettings;
 import io.synap.client.queue.DeadLetterFilter;
+import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.PostponeException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import java.io.IOException;
@@ -294,6 +302,119 @@ final class SynapAutoConfigurationTest {
 
             awaitCalls(context, "advised", "plain");
         }
+    }
+
+    record LimitedListener(Calls calls) {
+        @QueueListener(queue = "limited", maxDeliveries = "1", inFlightMax = "5", rateMax = "100", ratePeriod = "2s")
+        void onMessage(String payload) {
+            calls.arguments.add(payload);
+            if (calls.arguments.size() == 1) {
+                throw new PostponeException(Duration.ofMillis(1));
+            }
+        }
+    }
+
+    @Test
+    void queueListenerDeclaresLimitsAndPostponesWithoutUsingAnAttempt() {
+        try (var context = application("limited", LimitedListener.class).run()) {
+            client.queues().blocking().publish("limited", "a");
+
+            awaitCalls(context, "a", "a");
+            QueueSettings settings = client.queues().blocking().stats("limited").settings();
+            assertThat(settings.inFlightMax()).hasValue(5);
+            assertThat(settings.rateMax()).hasValue(100);
+            assertThat(settings.ratePeriod()).contains(Duration.ofSeconds(2));
+        }
+    }
+
+    record JobListeners(Calls calls) {
+        @JobListener(type = "sum", attemptsMax = "2", inFlightMax = "5", rateMax = "${rate:100}", ratePeriod = "2s")
+        Item sum(List<Item> items) {
+            return new Item(items.stream().mapToInt(Item::id).sum());
+        }
+
+        @JobListener(type = "echo")
+        String echo(Job<String> job) throws IOException {
+            try {
+                calls.accept(job.payload());
+            } catch (InterruptedException e) {
+                calls.arguments.add(job.isCancelled());
+            }
+            return job.payload() + "!";
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {ObjectMapper.class, JsonMapper.class})
+    void jobListenerDeclaresItsTypeAtEachStartAndReturnsTheResult(Class<?> mapper) {
+        for (int rate : List.of(100, 200)) {
+            try (var context = application("jobs", JobListeners.class, mapper).run("--rate=" + rate)) {
+                SynapJobs jobs = context.getBean(SynapJobs.class);
+
+                assertThat(jobs.runAndWait("sum", List.of(new Item(3), new Item(4)), Item.class, WAIT_MAX)
+                                .result())
+                        .contains(new Item(7));
+                assertThat(jobs.waitFor(jobs.run("echo", "plain text"), String.class, WAIT_MAX)
+                                .result())
+                        .contains("plain text!");
+                assertThat(client.jobs().blocking().getType("sum"))
+                        .extracting(JobType::attemptsMax, JobType::inFlightMax, JobType::rateMax, JobType::ratePeriod)
+                        .containsExactly(2, 5, rate, Duration.ofSeconds(2));
+            }
+        }
+    }
+
+    @Test
+    void cancelInterruptsTheJobListenerAndPermanentFailureReachesTheCaller() {
+        try (var context =
+                application("jobs", JobListeners.class, ObjectMapper.class).run()) {
+            SynapJobs jobs = context.getBean(SynapJobs.class);
+            String id = jobs.run("echo", "slow");
+            awaitCalls(context, "slow");
+
+            assertThat(jobs.cancel(id).status()).isEqualTo(JobStatus.CANCELLED);
+
+            awaitCalls(context, "slow", true);
+            assertThatThrownBy(() -> jobs.runAndWait("echo", "permanent", String.class, WAIT_MAX))
+                    .isInstanceOf(JobFailedException.class)
+                    .hasMessageContaining("give up");
+        }
+    }
+
+    record CronListener(Calls calls) {
+        @JobListener(type = "digest", cron = "0 7 1 1 *", zone = "Europe/Berlin", overlap = "${overlap:skip}")
+        void digest() {
+            calls.arguments.add("tick");
+        }
+    }
+
+    @Test
+    void cronListenerNeedsNoMapperAndItsPauseSurvivesARestart() {
+        try (var context = application("cron", CronListener.class).run()) {
+            client.jobs().blocking().runSchedule("digest");
+            awaitCalls(context, "tick");
+            client.jobs().blocking().pauseSchedule("digest");
+        }
+        application("cron", CronListener.class).run().close();
+
+        assertThat(client.jobs().blocking().getSchedule("digest"))
+                .extracting(Schedule::cron, Schedule::timeZone, Schedule::overlap, Schedule::paused)
+                .containsExactly("0 7 1 1 *", "Europe/Berlin", ScheduleSettings.Overlap.SKIP, true);
+    }
+
+    static final class JobReturnsAStage {
+        @JobListener(type = "t")
+        CompletionStage<String> onJob() {
+            return CompletableFuture.completedStage("");
+        }
+    }
+
+    @Test
+    void invalidJobListenerFailsTheStart() {
+        assertThatThrownBy(application("q", JobReturnsAStage.class)::run)
+                .hasStackTraceContaining("onJob is invalid: it must return the result itself");
+        assertThatThrownBy(() -> application("q", CronListener.class).run("--overlap=never"))
+                .hasStackTraceContaining("overlap must be allow or skip");
     }
 
     static final class ReturnsAStage {
