@@ -8,13 +8,20 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
+import io.synap.client.codec.JsonCodec;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.job.JobFailedException;
+import io.synap.client.job.JobTimeoutException;
+import io.synap.client.job.JobTypeSettings;
+import io.synap.client.job.Jobs;
+import io.synap.client.job.RunOptions;
 import io.synap.client.kv.KeyEvent;
 import io.synap.client.live.Listening;
 import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.Delivery;
+import io.synap.client.queue.Queues;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomItem;
@@ -25,6 +32,7 @@ import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.PostponeException;
 import io.synap.client.work.Worker;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -35,12 +43,14 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -63,7 +73,7 @@ public final class ConformanceAdapter {
     private final boolean blocking;
     private final Map<Integer, Client> clients = new ConcurrentHashMap<>();
     private final Map<Integer, Runnable> closers = new ConcurrentHashMap<>();
-    private final Map<Integer, CompletableFuture<String>> outcomes = new ConcurrentHashMap<>();
+    private final Map<Integer, CompletableFuture<JsonNode>> outcomes = new ConcurrentHashMap<>();
     private final Map<Integer, CompletableFuture<Boolean>> cancels = new ConcurrentHashMap<>();
     private final AtomicInteger handlerCalls = new AtomicInteger();
 
@@ -100,6 +110,12 @@ public final class ConformanceAdapter {
         if (cause instanceof CancellationException) {
             return "CANCELLED";
         }
+        if (cause instanceof JobFailedException) {
+            return "JOB_FAILED";
+        }
+        if (cause instanceof JobTimeoutException) {
+            return "JOB_TIMEOUT";
+        }
         if (cause instanceof SynapClientException known) {
             return known.is(ClientFault.INTERRUPTED) ? "CANCELLED" : known.code();
         }
@@ -126,7 +142,7 @@ public final class ConformanceAdapter {
             case "cancel" -> cancelOf(target).complete(true);
             case "finish" ->
                 Objects.requireNonNull(outcomes.remove(request.path("call").asInt()))
-                        .complete(request.path("outcome").asText());
+                        .complete(request);
             default -> {
                 return call(
                         id,
@@ -210,6 +226,12 @@ public final class ConformanceAdapter {
             case "outage" -> {
                 return synap.outage().map(SynapClientException::code).orElse(null);
             }
+            case "declare", "run", "wait", "cancel_job" -> {
+                return callJobs(jobs(synap), request);
+            }
+            case "promote", "discard" -> {
+                return changeMessage(synap.queues(), request);
+            }
             case "renew" -> await(request, synap.renewToken());
             case "push" -> await(request, synap.lists(Codec.text()).addLast(key, List.of(value)));
             case "publish" -> await(request, synap.queues().publish(queue, value));
@@ -218,6 +240,49 @@ public final class ConformanceAdapter {
             default -> open(id, client, request);
         }
         return null;
+    }
+
+    private static Jobs<String, String> jobs(SynapClient synap) {
+        return synap.jobs(JsonCodec.of(String.class), JsonCodec.of(String.class));
+    }
+
+    private @Nullable String callJobs(Jobs<String, String> jobs, JsonNode request) {
+        String type = request.path("type").asText();
+        String job = request.path("job").asText();
+        String value = request.path("value").asText();
+        Duration timeout = millis(request, "timeout_ms");
+        RunOptions options =
+                request.has("key") ? RunOptions.none().key(request.path("key").asText()) : RunOptions.none();
+        return switch (request.path("op").asText()) {
+            case "run" ->
+                (blocking
+                                ? jobs.blocking().runAndWait(type, value, options, timeout)
+                                : await(request, jobs.runAndWait(type, value, options, timeout)))
+                        .result()
+                        .orElse(null);
+            case "wait" ->
+                (blocking ? jobs.blocking().waitFor(job, timeout) : await(request, jobs.waitFor(job, timeout)))
+                        .result()
+                        .orElse(null);
+            case "cancel_job" ->
+                await(request, jobs.cancel(job)).status().name().toLowerCase(Locale.ROOT);
+            default -> {
+                int attempts = request.path("attempts_max").asInt();
+                await(request, jobs.declareType(type, JobTypeSettings.none().attemptsMax(attempts)));
+                yield null;
+            }
+        };
+    }
+
+    private int changeMessage(Queues<String> queues, JsonNode request) {
+        String queue = request.path("queue").asText();
+        List<Long> ids = List.of(request.path("message").asLong());
+        return await(
+                        request,
+                        request.path("op").asText().equals("promote")
+                                ? queues.promote(queue, ids)
+                                : queues.deadLetters().discard(queue, ids))
+                .done();
     }
 
     private static CompletionStage<?> callTopic(Topics<String> topics, JsonNode request) {
@@ -321,6 +386,19 @@ public final class ConformanceAdapter {
 
     private Worker worker(int id, SynapClient synap, JsonNode request) {
         int concurrency = request.path("concurrency").asInt();
+        if (request.has("type")) {
+            var setup = jobs(synap)
+                    .worker(request.path("type").asText())
+                    .concurrency(concurrency)
+                    .lease(millis(request, "lease_ms"))
+                    .leaseMax(millis(request, "lease_max_ms"))
+                    .grace(millis(request, "grace_ms"));
+            return blocking
+                    ? setup.handleWithResult(job ->
+                            awaitJob(id, handle(event(id).put("value", job.payload()))))
+                    : setup.handleAsyncWithResult(job ->
+                            watchJob(id, handle(event(id).put("value", job.payload()))));
+        }
         if (request.has("queue")) {
             var setup = synap.queues()
                     .worker(request.path("queue").asText())
@@ -344,15 +422,41 @@ public final class ConformanceAdapter {
                 : setup.handleAsync(each -> handle(id, each.value(), each.receipt()));
     }
 
-    private CompletableFuture<Void> handle(int worker, String value, String receipt) {
-        int call = handlerCalls.incrementAndGet();
-        CompletableFuture<String> outcome = new CompletableFuture<>();
-        outcomes.put(call, outcome);
-        write(event(worker).put("value", value).put("call", call).put("receipt", receipt));
-        return outcome.thenAccept(how -> {
-            if (!how.equals("ack")) {
-                throw how.equals("reject") ? new PermanentFailureException(how) : new IllegalStateException(how);
+    private static String awaitJob(int worker, CompletableFuture<String> result) {
+        try {
+            return result.get();
+        } catch (InterruptedException e) {
+            write(event(worker).put("cancelled", true));
+            return result.join();
+        } catch (ExecutionException e) {
+            return result.join();
+        }
+    }
+
+    private static CompletableFuture<String> watchJob(int worker, CompletableFuture<String> result) {
+        result.whenComplete((value, failure) -> {
+            if (result.isCancelled()) {
+                write(event(worker).put("cancelled", true));
             }
+        });
+        return result;
+    }
+
+    private CompletableFuture<String> handle(int worker, String value, String receipt) {
+        return handle(event(worker).put("value", value).put("receipt", receipt));
+    }
+
+    /** Reports a handler's call, and returns the stage that {@code finish} completes. */
+    private CompletableFuture<String> handle(ObjectNode event) {
+        int call = handlerCalls.incrementAndGet();
+        CompletableFuture<JsonNode> outcome = new CompletableFuture<>();
+        outcomes.put(call, outcome);
+        write(event.put("call", call));
+        return outcome.thenApply(finish -> switch (finish.path("outcome").asText()) {
+            case "ack" -> finish.path("result").asText();
+            case "reject" -> throw new PermanentFailureException("reject");
+            case "postpone" -> throw new PostponeException(millis(finish, "delay_ms"));
+            default -> throw new IllegalStateException("fail");
         });
     }
 
