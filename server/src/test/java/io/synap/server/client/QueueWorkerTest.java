@@ -18,6 +18,7 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.WorkerSetup;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.PostponeException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.operation.DeathReason;
@@ -92,6 +93,33 @@ final class QueueWorkerTest {
         QueueStats stats = queues.stats("jobs");
         assertThat(stats.counts().acked()).isEqualTo(5_000);
         assertThat(stats.counts().delivered()).isEqualTo(5_000);
+    }
+
+    @Test
+    void postponedMessageIsDelayedAndKeepsItsOnlyAttempt() {
+        queues.create("postponed", QueueSettings.none().maxDeliveries(1));
+        long id = queues.publish("postponed", "later").messageId();
+        Queue<Integer> attempts = new ConcurrentLinkedQueue<>();
+        Queue<Throwable> told = new ConcurrentLinkedQueue<>();
+        WorkerListener listener = new WorkerListener() {
+            @Override
+            public void handlerFailed(List<?> items, Throwable reason) {
+                told.add(reason);
+            }
+        };
+        try (Worker worker = worker("postponed").listener(listener).handle(each -> {
+            attempts.add(each.deliveryCount());
+            if (attempts.size() == 1) {
+                throw new PostponeException(Duration.ofHours(1));
+            }
+        })) {
+            until(() -> queues.stats("postponed").delayed() == 1);
+            queues.promote("postponed", List.of(id));
+            until(() -> worker.figures().handled() == 1);
+            assertThat(worker.figures().failed()).isZero();
+        }
+        assertThat(attempts).containsExactly(1, 1);
+        assertThat(told).isEmpty();
     }
 
     @Test
