@@ -205,11 +205,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     @Override
     public void failed(List<Held<T>> items, Throwable reason) {
         if (reason instanceof PostponeException postponement) {
-            release(
-                    items,
-                    Nack.released()
-                            .writeTo(Arguments.none())
-                            .integer("delay_ms", postponement.delay().toMillis()));
+            release(items, Nack.postponed(postponement.delay()));
             return;
         }
         if (reason instanceof BatchFailureException batchFailure) {
@@ -289,14 +285,14 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** Releases messages that no handler has processed. */
     @Override
     public void unused(List<Held<T>> items) {
-        release(items, Nack.released().writeTo(Arguments.none()));
+        release(items, Nack.released());
     }
 
-    private void release(List<Held<T>> items, Arguments nack) {
+    private void release(List<Held<T>> items, Nack nack) {
         List<Held<T>> inFlight =
                 items.stream().filter(each -> !inFlightTracker.isFinished(each)).toList();
         for (List<Held<T>> batch : splitIntoBatches(inFlight)) {
-            nacksAndRejects.add(new NackOrReject<>(batch, NACK, nack));
+            nacksAndRejects.add(new NackOrReject<>(batch, NACK, nack.writeTo(Arguments.none())));
         }
     }
 
