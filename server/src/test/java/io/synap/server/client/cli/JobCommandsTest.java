@@ -1,6 +1,5 @@
 package io.synap.server.client.cli;
 
-import static io.synap.server.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.work.Worker;
@@ -63,7 +62,7 @@ final class JobCommandsTest {
             assertThat(run("jobs wait TYPE:second -o json")).contains("\"status\":\"completed\"", "\"result\":[1.5]");
             assertThat(run("jobs cancel TYPE:second")).isEqualTo("The job has already ended: completed\n[1]\n");
             assertThat(run("jobs workers TYPE")).containsPattern("CONSUMER .*\nann +0 +1 ");
-            until(() -> run("jobs list").lines().anyMatch(row -> row.matches(type + " +worker +0 +0 +0 +1")));
+            assertThat(run("jobs list").lines()).anyMatch(row -> row.matches(type + " +worker +0 +0 +0 +1"));
         }
     }
 }
