@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
 
-_WINDOW_SECONDS = 0.998
-"""The server counts in whole milliseconds, so its second can be shorter by one at each end."""
+_WINDOW_SECONDS = 0.999
+"""The server counts in whole milliseconds, so its second can be shorter by one."""
 
 
 @dataclass(frozen=True)

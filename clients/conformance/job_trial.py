@@ -3,6 +3,7 @@
 
 import argparse
 import asyncio
+import os
 import shutil
 import signal
 import sys
@@ -31,8 +32,8 @@ LEASE_MILLIS = 2000
 """A delivery that a leader kill loses stays in flight until its lease ends."""
 CANCEL_SECONDS_MAX = 1.0
 BACKLOG = 500
-"""Jobs are started while others run, so that starts meet the failovers too."""
-PRODUCERS = 12
+"""Jobs are started in bursts while others run, so that starts meet the failovers too."""
+PRODUCERS = 25
 PATIENCE_SECONDS = 120
 WORKERS = {
     "java-1": (install.java, []),
@@ -51,7 +52,7 @@ async def until(what: str, condition: Callable[[], object]) -> None:
     while not condition():
         if time.monotonic() > deadline:
             raise Failure(f"waited {PATIENCE_SECONDS} s for {what}")
-        await asyncio.sleep(0.02)
+        await asyncio.sleep(0.05)
 
 
 class Worker:
@@ -110,6 +111,7 @@ class Trial:
         self.lease_millis = lease_millis
         self.timeline = Timeline()
         self.workers = [Worker(name, self.timeline) for name in WORKERS]
+        self.leader = self.members[-1]
         self.queue = ""
         self.started = 0
         self.failovers: list[tuple[float, float]] = []
@@ -120,7 +122,7 @@ class Trial:
         """Repeats a command on the members in turn until it succeeds, so it must be idempotent."""
         deadline = time.monotonic() + PATIENCE_SECONDS
         while True:
-            for member in self.members:
+            for member in (self.leader, *self.members):
                 if not isinstance(result := await member.command(name, arguments), Error):
                     return result
             if time.monotonic() > deadline:
@@ -148,7 +150,7 @@ class Trial:
 
     async def produce(self, numbers: Iterator[int]) -> None:
         for number in numbers:
-            await self.await_finished(number - BACKLOG)
+            await self.await_finished(number - number % RATE_MAX - BACKLOG)
             await self.command("jobs.run", type=TYPE, key=str(number), payload=number)
             self.started += 1
 
@@ -180,7 +182,7 @@ class Trial:
         leader = await await_leader(self.members)
         killed = time.monotonic()
         leader.kill()
-        await await_leader([member for member in self.members if member is not leader])
+        self.leader = await await_leader([member for member in self.members if member is not leader])
         self.failovers.append((killed, time.monotonic()))
         print(f"killed {leader.name} at job {self.timeline.finished}: {time.monotonic() - killed:.1f} s", flush=True)
         leader.start()
@@ -273,6 +275,7 @@ async def run(folder: Path, options: argparse.Namespace) -> list[str]:
         await trial.prepare(folder, commands, running)
         numbers = iter(range(options.jobs))
         await asyncio.gather(trial.conduct(), *(trial.produce(numbers) for _ in range(PRODUCERS)))
+        print(f"the load average is {os.getloadavg()[0]:.1f} on {os.cpu_count()} cores")
         await trial.check_server()
         await asyncio.gather(*(worker.stop() for worker in trial.workers))
     trial.check_timeline()

@@ -8,7 +8,7 @@ import time
 from synap import AsyncJob, AsyncSynap, Job, Synap
 
 CONCURRENCY = 5
-HANDLER_SECONDS = 0.01
+HANDLER_SECONDS = 0.005
 
 
 def say(*words: object) -> None:

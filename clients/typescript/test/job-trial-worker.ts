@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Synap } from 'synap-client';
 
 const CONCURRENCY = 5;
-const HANDLER_MS = 10;
+const HANDLER_MS = 5;
 
 const say = (...words: unknown[]) => console.log([...words, process.hrtime.bigint()].join(' '));
 const [workType = '', holdType = '', urls = '', leaseMs] = process.argv.slice(2);

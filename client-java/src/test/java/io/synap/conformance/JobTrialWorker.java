@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 /** A worker of the job trial. The README of {@code clients/conformance} has its arguments and its output. */
 public final class JobTrialWorker {
     private static final int CONCURRENCY = 5;
-    private static final long HANDLER_MILLIS = 10;
+    private static final long HANDLER_MILLIS = 5;
 
     private JobTrialWorker() {}
 
