@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * 24  u16  deliveries since it was published or redriven
  * 26  u8   state (bits 0-3) and priority (bits 4-7)
  * 27  u8   flags
- * 28  i64  first state word. READY: the previous message in its list. DELAYED, WAITING: the earliest delivery
+ * 28  i64  first state word. READY: see {@link ReadyMessageLinks}. DELAYED, WAITING: the earliest delivery
  *          time. LEASED: the lease deadline. DEAD: the dead letter number. With AT_TAIL: the id that it follows.
  *          With only OUT_OF_ORDER: when it became ready
- * 36  i64  second state word. READY: the next message in its list. LEASED: the consumer's number.
+ * 36  i64  second state word. READY: see {@link ReadyMessageLinks}. LEASED: the consumer's number.
  *          With AT_TAIL: its requeue number
  * 44  i64  TTL deadline, only with HAS_TTL
  *     u16  length, and the ordering key, only with HAS_KEY
@@ -160,7 +160,9 @@ public final class QueueMessageBlock {
             // A requeue at the tail has no delay, and is the last event.
             return DeliveryHistory.lastEventMillis(historyAddress(message));
         }
-        return hasFlag(message, OUT_OF_ORDER) ? firstStateWord(message) : publishedMillis(message);
+        return hasFlag(message, OUT_OF_ORDER)
+                ? firstStateWord(message)
+                : publishedMillis(message) + ReadyMessageLinks.latenessMillis(message);
     }
 
     /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
  * Confined to its shard's lock.
  *
- * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
- * Messages that belong in the middle, were requeued at the tail, or became ready after their publication go to a separate
- * out-of-order index. The head of a list has therefore been ready for longer than the rest of it.
+ * <p>Each priority has an intrusive linked list, which is in the order of both the ids and the times at which its messages
+ * became ready. A message is linked at either end if it fits there. All others, and messages requeued at the tail, go to
+ * a separate out-of-order index.
  * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
  * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
- * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
- * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
+ * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message are its
+ * {@link ReadyMessageLinks}. After a requeue at the tail, they hold the id that the message follows and its requeue
  * number. In any other out-of-order message, the first holds the time at which it became ready.
  */
 final class ReadyMessages {
@@ -107,7 +107,7 @@ final class ReadyMessages {
         for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
             Level level = level(Integer.numberOfTrailingZeros(bits));
             if (level.head != 0) {
-                millis = Math.min(millis, QueueMessageBlock.publishedMillis(level.head));
+                millis = Math.min(millis, QueueMessageBlock.readyMillis(level.head));
             }
             if (level.packed != null) {
                 millis = Math.min(millis, level.packed.firstPublishedMillis());
@@ -243,18 +243,24 @@ final class ReadyMessages {
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
             addOutOfOrder(message, level);
-        } else if (readyMillis != QueueMessageBlock.publishedMillis(message) || !tryLink(message, id, level)) {
+        } else if (!tryLink(message, id, readyMillis, level)) {
             QueueMessageBlock.setFirstStateWord(message, readyMillis);
             addOutOfOrder(message, level);
         }
     }
 
-    /** Links a message at an end of the list; false if its id belongs in the middle. */
-    private static boolean tryLink(long message, long id, Level level) {
-        if (level.head == 0 || id > QueueMessageBlock.id(level.tail)) {
-            link(level.tail, message, 0, level);
-        } else if (id < QueueMessageBlock.id(level.head)) {
-            link(0, message, level.head, level);
+    /** Links a message at an end of the list; false if it fits at neither. */
+    private static boolean tryLink(long message, long id, long readyMillis, Level level) {
+        long lateness = readyMillis - QueueMessageBlock.publishedMillis(message);
+        if (lateness < 0 || lateness > ReadyMessageLinks.LATENESS_MILLIS_MAX) {
+            return false;
+        }
+        if (level.head == 0
+                || (id > QueueMessageBlock.id(level.tail)
+                        && readyMillis >= QueueMessageBlock.readyMillis(level.tail))) {
+            link(level.tail, message, 0, lateness, level);
+        } else if (id < QueueMessageBlock.id(level.head) && readyMillis <= QueueMessageBlock.readyMillis(level.head)) {
+            link(0, message, level.head, lateness, level);
         } else {
             return false;
         }
@@ -295,8 +301,8 @@ final class ReadyMessages {
                 byteCounter.add(-QueueMemory.INDEX_ITEM_BYTES);
             }
         } else {
-            long previous = QueueMessageBlock.firstStateWord(message);
-            long next = QueueMessageBlock.secondStateWord(message);
+            long previous = ReadyMessageLinks.previous(message);
+            long next = ReadyMessageLinks.next(message);
             setNext(previous, next, level);
             setPrevious(next, previous, level);
         }
@@ -310,8 +316,8 @@ final class ReadyMessages {
     void onRelocated(long message) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             Level level = level(QueueMessageBlock.priority(message));
-            setNext(QueueMessageBlock.firstStateWord(message), message, level);
-            setPrevious(QueueMessageBlock.secondStateWord(message), message, level);
+            setNext(ReadyMessageLinks.previous(message), message, level);
+            setPrevious(ReadyMessageLinks.next(message), message, level);
         }
     }
 
@@ -326,9 +332,8 @@ final class ReadyMessages {
     }
 
     /** Links a message between two neighbours; 0 stands for the end of the list. */
-    private static void link(long previous, long message, long next, Level level) {
-        QueueMessageBlock.setFirstStateWord(message, previous);
-        QueueMessageBlock.setSecondStateWord(message, next);
+    private static void link(long previous, long message, long next, long latenessMillis, Level level) {
+        ReadyMessageLinks.write(message, previous, next, latenessMillis);
         setNext(previous, message, level);
         setPrevious(next, message, level);
     }
@@ -337,7 +342,7 @@ final class ReadyMessages {
         if (previous == 0) {
             level.head = message;
         } else {
-            QueueMessageBlock.setSecondStateWord(previous, message);
+            ReadyMessageLinks.setNext(previous, message);
         }
     }
 
@@ -345,7 +350,7 @@ final class ReadyMessages {
         if (next == 0) {
             level.tail = message;
         } else {
-            QueueMessageBlock.setFirstStateWord(next, message);
+            ReadyMessageLinks.setPrevious(next, message);
         }
     }
 

@@ -153,6 +153,23 @@ final class QueueDeliveryLimitTest {
     }
 
     @Test
+    void ageIsExactAfterDelaysOfAnyLength() {
+        store.configure(Map.of());
+        for (long delay : new long[] {1, 1 << 16, (1L << 32) - 1, 1L << 32}) {
+            store.publish(new MessageBuilder("a").delay(delay).build());
+            store.publish(new MessageBuilder("b").delay(delay + 1).build());
+            store.now += delay + 1;
+            store.advance();
+            assertThat(store.queue().oldestReadyMillis()).isEqualTo(store.now - 1);
+            store.receive("c", 1, 0, true);
+            assertThat(store.queue().oldestReadyMillis()).isEqualTo(store.now);
+            assertThat(store.receive("c", 1, 0, true))
+                    .map(QueueEngineFixture.Received::payload)
+                    .containsExactly("b");
+        }
+    }
+
+    @Test
     void ageCountsFromTheEndOfADelayAlsoAfterARestoreThatPacks() throws IOException {
         store.configure(Map.of());
         long due = store.now + 3_600_000;

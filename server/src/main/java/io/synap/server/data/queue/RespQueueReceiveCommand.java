@@ -67,7 +67,7 @@ final class RespQueueReceiveCommand {
             received = receiver.receive(
                     call.checkedName(1),
                     call.argument(2),
-                    /* messagesMax= */ 1,
+                    /* requested= */ 1,
                     /* leaseMillis= */ 0,
                     /* noAck= */ false);
         } catch (SynapException e) {

@@ -165,7 +165,7 @@ final class QueueLimitsAndWorkersTest {
                 .hasSize(6);
         List<JsonWebSocketClient> subscribers = List.of(subscribe("a", 100), subscribe("b", 100), subscribe("c", 100));
         awaitWaiters(3);
-        clock.advance(Duration.ofMillis(5_000));
+        clock.advance(Duration.ofSeconds(5));
         assertThat(ask("POST ~/receive {}").path("messages")).isEmpty();
         clock.advance(Duration.ofMillis(1));
         for (JsonWebSocketClient subscriber : subscribers) {
