@@ -12,14 +12,10 @@ from ._calls import log
 from ._options import pause
 from ._runtime import Cancellation, Flag, Handler
 from ._values import checked, millis
-from .aio._job_worker import (
-    _RESULT_REFUSED,
-    _WATCH_AFTER_SECONDS,
-    _is_run_of,
-)
+from .aio._job_worker import _LONG_WAITS_MAX, _RESULT_REFUSED, _SHORT_WAIT_SECONDS, _WATCH_AFTER_SECONDS, _is_run_of
 from .aio._job_worker import BACKOFF as BACKOFF
+from .aio._job_worker import WAIT_SECONDS_MAX as WAIT_SECONDS_MAX
 from .aio._job_worker import direct_run_id as direct_run_id
-from .aio._job_worker import wait_max as wait_max
 from .errors import PermanentFailure, SynapError
 from .queues import Delivery, QueueWorker
 from .worker import Attempt
@@ -111,7 +107,9 @@ class JobWorker(QueueWorker):
         call, delivery = replace(self._call, is_stopped=over.is_set), attempt.delivery
         id, failures = self._run_ids(delivery)[0], 0
         while not over.is_set():
-            wait, sent = wait_max(len(self._link.calls.open)), time.monotonic()
+            # With many open calls, the watches take turns at the long polls of the connection.
+            wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
+            sent = time.monotonic()
             try:
                 run, ignored = call.without_warning("jobs.get_run", id=id, wait_ms=millis(wait))
             except SynapError as error:

@@ -17,11 +17,12 @@ from ._http import current_token
 from ._options import Endpoint, Options, pause
 from ._renewal import Renewal
 from ._runtime import Condition, Flag, Task
+from ._slots import Slots
 from ._sockets import Pump, Stream
 from ._sources import SOURCE
 from ._values import Fields
 from ._websocket import Handshake, NoLeaderError, ProtocolError, RefusedError, TooLargeError, WebSocket
-from .aio._link import _CLOSE_SECONDS, _decode
+from .aio._link import _CLOSE_SECONDS, _JOB_CALLERS_MAX, _decode
 from .aio._link import State as State
 from .errors import InvalidRequestError, SynapError, UnavailableError
 
@@ -47,6 +48,8 @@ class Link:
         self._pump = Pump(self.lock)
         self.calls = Calls(self._calls_changed, self.options.backoff, self.options.message_bytes_max)
         self.renewal = Renewal(self.options, self.lock, self.send)
+        self.job_callers = Slots(_JOB_CALLERS_MAX)
+        """Those who wait for a job. They leave some of the 1,000 long polls to workers and other calls."""
         self.feeds: dict[Feed[Any], None] = {}
         self.routes: dict[str, Feed[Any]] = {}
         """The subscriptions of the present connection, by their names."""

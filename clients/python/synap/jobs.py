@@ -8,11 +8,11 @@ from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from ._caller import TIMEOUT_MAX, Caller
-from ._job_worker import BACKOFF, JobWorker, wait_max
+from ._job_worker import BACKOFF, WAIT_SECONDS_MAX, JobWorker
 from ._options import pause
 from ._runtime import Cancellation, Handler, sleep
 from ._values import Fields, Json, checked, millis, record
-from .aio.jobs import _LONG_POLLS_MAX, _REPLY_SECONDS, _job_fields
+from .aio.jobs import _REPLY_SECONDS, _job_fields
 from .aio.jobs import JobRun as JobRun
 from .aio.jobs import JobSchedule as JobSchedule
 from .aio.jobs import JobTick as JobTick
@@ -200,14 +200,29 @@ class Jobs:
         return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
 
     def _completion(self, id: str, timeout: float, start: Fields | None) -> JobRun:
+        """A caller keeps its slot until the end, and starts its job only when it has one.
+
+        Without an open long poll, a busy type could push the run out of the history before its result is read.
+        """
         if not timeout > 0:
             raise ValueError("timeout must be above 0")
-        deadline, failures = time.monotonic() + timeout, 0
+        deadline, slots = time.monotonic() + timeout, self._call.link.job_callers
+        has_slot = slots.acquire(timeout)
+        try:
+            if has_slot or not start:
+                return self._poll(id, timeout, deadline, start)
+            reason = "the job was not started, because too many others are waited for"
+            raise JobTimeoutError(id, timeout) from UnavailableError("TOO_MANY_IN_FLIGHT", reason)
+        finally:
+            if has_slot:
+                slots.release()
+
+    def _poll(self, id: str, timeout: float, deadline: float, start: Fields | None) -> JobRun:
         failure: SynapError | None = None
-        while (left := deadline - (sent := time.monotonic())) > 0:
-            open_calls = len(self._call.link.calls.open)
-            # A start must not queue up behind other long polls.
-            wait = 0 if start and open_calls >= _LONG_POLLS_MAX else min(left, wait_max(open_calls))
+        failures = 0
+        while True:
+            left = max(0, deadline - (sent := time.monotonic()))
+            wait = min(left, WAIT_SECONDS_MAX)
             call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
             try:
                 run = call("jobs.run" if start else "jobs.get_run", **(start or {"id": id}), wait_ms=millis(wait))
@@ -225,7 +240,8 @@ class Jobs:
             failures = 0 if failure is None and time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 sleep(max(0, min(pause(failures - 1, BACKOFF), deadline - time.monotonic())))
-        raise JobTimeoutError(id, timeout) from failure
+            if time.monotonic() >= deadline:
+                raise JobTimeoutError(id, timeout) from failure
 
     def _schedule(self, command: str, **named: object) -> JobSchedule:
         return record(JobSchedule, self._call(command, **checked(named, self._call.exact_values)))

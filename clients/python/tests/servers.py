@@ -72,7 +72,7 @@ class Server:
 
 @functools.cache
 def shared_server() -> Server:
-    return Server()
+    return Server("jobs.history_max=100")
 
 
 def until(condition: Callable[[], T | None]) -> T:

@@ -194,13 +194,24 @@ class EventLoopTest(OutcomeTest, AsyncTest):
             await asyncio.wait_for(seen.wait(), LIMIT)
         self.assertEqual((await queues.stats(name))["delayed"], 2)
 
-    async def test_many_waits_do_not_hold_up_another_job(self) -> None:
+    async def test_burst_beyond_the_history_and_the_long_polls_gets_every_result(self) -> None:
         jobs = self.near.jobs
-        slow = await jobs.run(self.name, delay=3600)
-        waits = [asyncio.create_task(jobs.wait_for(slow.id, 3600)) for _ in range(1200)]
+        async with jobs.worker(
+            self.name, lambda job: asyncio.sleep(0, job.payload), concurrency=200, returns_result=True
+        ):
+            runs = await asyncio.gather(*(jobs.run_and_wait(self.name, each, timeout=LIMIT) for each in range(1300)))
+        self.assertEqual([run.result for run in runs], list(range(1300)))
+
+    async def test_caller_above_the_limit_starts_no_job_and_cancelled_ones_free_their_slots(self) -> None:
+        jobs = self.near.jobs
+        run = await jobs.run(self.name)
+        waits = [asyncio.create_task(jobs.wait_for(run.id, 3600)) for _ in range(1000)]
         await asyncio.sleep(0)
-        async with jobs.worker(self.name, lambda job: asyncio.sleep(0, "fast"), returns_result=True):
-            self.assertEqual((await jobs.run_and_wait(self.name, timeout=50)).result, "fast")
+        with self.assertRaises(JobTimeoutError):
+            await jobs.run_and_wait(self.name, timeout=0.01)
+        self.assertEqual((await self.near.queues.stats(self.queue))["published"], 1)
         for wait in waits:
             wait.cancel()
         await asyncio.wait(waits)
+        async with jobs.worker(self.name, lambda job: asyncio.sleep(0)):
+            self.assertEqual((await jobs.run_and_wait(self.name, timeout=LIMIT)).status, "completed")

@@ -43,7 +43,7 @@ interface Call extends Envelope {
 }
 
 /** A queue from which any item can be deleted. */
-class Fifo<T> extends Set<T> {
+export class Fifo<T> extends Set<T> {
   /** A fresh iterator would scan all deleted entries again. */
   readonly #front = this.values();
 

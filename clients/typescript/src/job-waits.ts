@@ -1,9 +1,10 @@
+import { Fifo } from './calls.js';
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
-import { SynapError, positive } from './errors.js';
+import { SynapError, positive, unanswered } from './errors.js';
 import { camel } from './fields.js';
 import type { JobRun } from './jobs.js';
-import { backoff } from './options.js';
+import { backoff, onAbort } from './options.js';
 import { pause } from './worker.js';
 
 /** An awaited job has ended as `dead`, `cancelled` or `unknown`. The code is `JOB_FAILED`. */
@@ -33,7 +34,9 @@ export type WaitCallOptions = Omit<CommandOptions, 'timeoutMs'>;
 
 /** The longest wait that the server accepts. */
 const WAIT_MS_MAX = 60_000;
-/** A connection has 1,000 long polls. Half of them are short, so that any number of waits take turns. */
+/** A connection has 1,000 long polls. Callers leave some to workers and other calls. */
+const CALLERS_MAX = 900;
+/** With more open waits, those of workers are short, so that they take turns. */
 const LONG_WAITS_MAX = 500;
 const SHORT_WAIT_MS = 1_000;
 /** The time for the reply after the end of the last wait. */
@@ -43,35 +46,31 @@ const BACKOFF = { backoffMinMs: 50, backoffMaxMs: 1_000 };
 /** The long polls for the end of jobs: those of callers, and those with which workers learn of a cancellation. */
 export class JobWaits {
   readonly #synap: SynapCore;
+  /** The callers without a slot. Each stays at most until its timeout. */
+  readonly #queued = new Fifo<(hasSlot: boolean) => void>();
+  #callers = 0;
   #open = 0;
 
   constructor(synap: SynapCore) {
     this.#synap = synap;
   }
 
-  /** Returns the completed run. `start` has the arguments of `jobs.run`, with a key that makes it idempotent. */
+  /**
+   * Returns the completed run. `start` has the arguments of `jobs.run`, with a key that makes it idempotent.
+   *
+   * A caller keeps its slot until the end, and starts its job only when it has one. Without an open long poll, a busy
+   * type could push the run out of the history before its result is read.
+   */
   async completion<R>(id: string, timeoutMs: number, call: WaitCallOptions = {}, start?: object): Promise<JobRun<R>> {
     const deadline = performance.now() + positive('timeoutMs', timeoutMs);
-    let failure: SynapError | undefined;
-    for (let leftMs = timeoutMs, failures = 0; leftMs > 0; leftMs = Math.ceil(deadline - performance.now())) {
-      // A start must not queue up behind other long polls.
-      const waitMs = start && this.#open >= 2 * LONG_WAITS_MAX ? 0 : Math.min(leftMs, this.#waitMsMax());
-      const options = { ...call, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
-      const sentAt = performance.now();
-      try {
-        const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
-        if (run.status === 'completed') return run;
-        if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
-        start = failure = undefined;
-      } catch (error) {
-        if (!isTransient(error)) throw error;
-        failure = error;
-      }
-      // A server that replies early, as one without `wait_ms` does, is polled with backoff.
-      if (!failure && performance.now() - sentAt >= waitMs / 2) failures = 0;
-      else await pause(Math.min(deadline - performance.now(), backoff(BACKOFF, failures++)), call.signal);
+    const hasSlot = this.#takeSlot() || (await this.#nextSlot(timeoutMs, call.signal));
+    try {
+      if (hasSlot || !start || call.signal?.aborted) return await this.#poll(id, timeoutMs, deadline, call, start);
+      const message = `it was not started, because ${CALLERS_MAX} other jobs are awaited`;
+      throw new JobTimeoutError(id, timeoutMs, unanswered('TOO_MANY_IN_FLIGHT', message, false));
+    } finally {
+      if (hasSlot) this.#releaseSlot();
     }
-    throw new JobTimeoutError(id, timeoutMs, failure);
   }
 
   /** Waits until `isWanted` accepts the run. Returns false when the signal aborts, or if the server cannot wait. */
@@ -79,7 +78,7 @@ export class JobWaits {
     let canWait = true;
     const options = { signal, onIgnored: () => (canWait = false) };
     for (let failures = 0; canWait && !signal.aborted;) {
-      const [waitMs, sentAt] = [this.#waitMsMax(), performance.now()];
+      const [waitMs, sentAt] = [this.#open < LONG_WAITS_MAX ? WAIT_MS_MAX : SHORT_WAIT_MS, performance.now()];
       try {
         if (isWanted(await this.#ask('jobs.get_run', { id: id() }, waitMs, options))) return true;
       } catch (error) {
@@ -92,8 +91,60 @@ export class JobWaits {
     return false;
   }
 
-  #waitMsMax(): number {
-    return this.#open < LONG_WAITS_MAX ? WAIT_MS_MAX : SHORT_WAIT_MS;
+  #takeSlot(): boolean {
+    if (this.#callers === CALLERS_MAX) return false;
+    this.#callers++;
+    return true;
+  }
+
+  /** Resolves with false after the timeout or an abort. */
+  #nextSlot(timeoutMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (hasSlot = false) => {
+        clearTimeout(timer);
+        unwatch();
+        this.#queued.delete(end);
+        resolve(hasSlot);
+      };
+      const timer = setTimeout(end, signal?.aborted ? 0 : timeoutMs);
+      const unwatch = onAbort(signal, end);
+      this.#queued.add(end);
+    });
+  }
+
+  #releaseSlot(): void {
+    if (this.#queued.size > 0) this.#queued.shift()(true);
+    else this.#callers--;
+  }
+
+  async #poll<R>(
+    id: string,
+    timeoutMs: number,
+    deadline: number,
+    call: WaitCallOptions,
+    start: object | undefined,
+  ): Promise<JobRun<R>> {
+    let failure: SynapError | undefined;
+    let failures = 0;
+    do {
+      const sentAt = performance.now();
+      const leftMs = Math.max(0, Math.ceil(deadline - sentAt));
+      const waitMs = Math.min(leftMs, WAIT_MS_MAX);
+      const options = { ...call, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
+      try {
+        const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
+        if (run.status === 'completed') return run;
+        if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
+        start = failure = undefined;
+      } catch (error) {
+        if (!isTransient(error)) throw error;
+        failure = error;
+      }
+      // A server that replies early, as one without `wait_ms` does, is polled with backoff.
+      if (!failure && performance.now() - sentAt >= waitMs / 2) failures = 0;
+      else await pause(Math.min(deadline - performance.now(), backoff(BACKOFF, failures++)), call.signal);
+    } while (performance.now() < deadline);
+    throw new JobTimeoutError(id, timeoutMs, failure);
   }
 
   async #ask<R>(command: string, args: object, waitMs: number, options: CommandOptions): Promise<JobRun<R>> {

@@ -105,15 +105,28 @@ describe('waits', () => {
     expect(codes).toEqual(['JOB_NOT_FOUND', 'JOB_NOT_FOUND', 'ABORTED', 'CLIENT_CLOSED']);
   });
 
-  test('more waits than a connection has long polls do not hold up another job', async () => {
+  test('a burst of callers that exceeds the history and the long polls gets every result', async () => {
+    const synap = client();
+    const { type } = await declared(synap);
+    synap.jobs.worker(type, ({ payload }) => payload, { returnsResult: true, concurrency: 200 });
+    const runs = await Promise.all(
+      range(1_300).map((each) => synap.jobs.runAndWait(type, each, { timeoutMs: HOUR_MS })),
+    );
+    expect(runs.map(({ result }) => result)).toEqual(range(1_300));
+  });
+
+  test('a caller above the limit starts no job, but still finds an ended one', async () => {
     const [synap, controller] = [client(), new AbortController()];
-    const [slow, fast] = [await declared(synap), await declared(synap)];
-    const { id } = await synap.jobs.run(slow.type);
-    const waits = range(1_200).map(() => failure(synap.jobs.waitFor(id, HOUR_MS, { signal: controller.signal })));
-    synap.jobs.worker(fast.type, () => 'fast', { returnsResult: true });
-    expect((await synap.jobs.runAndWait(fast.type, 1, { timeoutMs: 50_000 })).result).toBe('fast');
+    const { type, queue } = await declared(synap);
+    const [open, ended] = [await synap.jobs.run(type), await synap.jobs.run(type)];
+    await synap.jobs.cancel(ended.id);
+    const waits = range(1_000).map(() => failure(synap.jobs.waitFor(open.id, HOUR_MS, { signal: controller.signal })));
+    const refused = await failure(synap.jobs.runAndWait(type, 1, { timeoutMs: 10 }));
+    expect(refused).toMatchObject({ code: 'JOB_TIMEOUT', cause: { code: 'TOO_MANY_IN_FLIGHT' } });
+    expect(await synap.queues.stats(queue)).toMatchObject({ published: 2 });
+    await expect.poll(async () => (await failure(synap.jobs.waitFor(ended.id, 10))).code).toBe('JOB_FAILED');
     controller.abort();
-    await Promise.all(waits);
+    expect(new Set((await Promise.all(waits)).map(({ code }) => code))).toEqual(new Set(['ABORTED']));
   });
 });
 

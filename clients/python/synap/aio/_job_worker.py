@@ -17,15 +17,10 @@ from .worker import Attempt
 
 BACKOFF = (0.05, 1.0)
 _WATCH_AFTER_SECONDS = 0.25
-_WAIT_SECONDS_MAX = 60.0
+WAIT_SECONDS_MAX = 60.0
 _LONG_WAITS_MAX = 500
 _SHORT_WAIT_SECONDS = 1.0
 _RESULT_REFUSED = ("BODY_TOO_LARGE", "INVALID_ARGUMENT", "VALUE_TOO_LARGE")
-
-
-def wait_max(open_calls: int) -> float:
-    """A connection has 1,000 long polls. Half of them are short, so that any number of waits take turns."""
-    return _WAIT_SECONDS_MAX if open_calls < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
 
 
 def direct_run_id(type: str, delivery: Delivery) -> str:
@@ -124,7 +119,9 @@ class AsyncJobWorker(AsyncQueueWorker):
         call, delivery = replace(self._call, is_stopped=over.is_set), attempt.delivery
         id, failures = self._run_ids(delivery)[0], 0
         while not over.is_set():
-            wait, sent = wait_max(len(self._link.calls.open)), time.monotonic()
+            # With many open calls, the watches take turns at the long polls of the connection.
+            wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
+            sent = time.monotonic()
             try:
                 run, ignored = await call.without_warning("jobs.get_run", id=id, wait_ms=millis(wait))
             except SynapError as error:

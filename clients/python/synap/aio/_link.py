@@ -21,11 +21,13 @@ from ..errors import InvalidRequestError, SynapError, UnavailableError
 from ._http import current_token
 from ._renewal import AsyncRenewal
 from ._runtime import AsyncCondition, AsyncFlag, AsyncTask
+from ._slots import AsyncSlots
 from ._sockets import AsyncPump, AsyncStream
 
 State: TypeAlias = Literal["idle", "connecting", "connected", "reconnecting", "closed"]
 
 _CLOSE_SECONDS = 5.0
+_JOB_CALLERS_MAX = 900
 _decode = json.JSONDecoder().decode
 
 
@@ -50,6 +52,8 @@ class AsyncLink:
         self._pump = AsyncPump(self.lock)
         self.calls = Calls(self._calls_changed, self.options.backoff, self.options.message_bytes_max)
         self.renewal = AsyncRenewal(self.options, self.lock, self.send)
+        self.job_callers = AsyncSlots(_JOB_CALLERS_MAX)
+        """Those who wait for a job. They leave some of the 1,000 long polls to workers and other calls."""
         self.feeds: dict[Feed[Any], None] = {}
         self.routes: dict[str, Feed[Any]] = {}
         """The subscriptions of the present connection, by their names."""

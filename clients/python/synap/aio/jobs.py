@@ -10,13 +10,12 @@ from .._options import pause
 from .._values import Fields, Json, checked, millis, record
 from ..errors import IndeterminateError, JobFailedError, JobTimeoutError, SynapError, UnavailableError
 from ._caller import TIMEOUT_MAX, AsyncCaller
-from ._job_worker import BACKOFF, AsyncJobWorker, direct_run_id, wait_max
+from ._job_worker import BACKOFF, WAIT_SECONDS_MAX, AsyncJobWorker, direct_run_id
 from ._runtime import AsyncCancellation, AsyncHandler, sleep
 from .queues import Delivery
 from .worker import AsyncWorker
 
 _REPLY_SECONDS = 1.0
-_LONG_POLLS_MAX = 1000
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -292,14 +291,29 @@ class AsyncJobs:
         return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
 
     async def _completion(self, id: str, timeout: float, start: Fields | None) -> JobRun:
+        """A caller keeps its slot until the end, and starts its job only when it has one.
+
+        Without an open long poll, a busy type could push the run out of the history before its result is read.
+        """
         if not timeout > 0:
             raise ValueError("timeout must be above 0")
-        deadline, failures = time.monotonic() + timeout, 0
+        deadline, slots = time.monotonic() + timeout, self._call.link.job_callers
+        has_slot = await slots.acquire(timeout)
+        try:
+            if has_slot or not start:
+                return await self._poll(id, timeout, deadline, start)
+            reason = "the job was not started, because too many others are waited for"
+            raise JobTimeoutError(id, timeout) from UnavailableError("TOO_MANY_IN_FLIGHT", reason)
+        finally:
+            if has_slot:
+                slots.release()
+
+    async def _poll(self, id: str, timeout: float, deadline: float, start: Fields | None) -> JobRun:
         failure: SynapError | None = None
-        while (left := deadline - (sent := time.monotonic())) > 0:
-            open_calls = len(self._call.link.calls.open)
-            # A start must not queue up behind other long polls.
-            wait = 0 if start and open_calls >= _LONG_POLLS_MAX else min(left, wait_max(open_calls))
+        failures = 0
+        while True:
+            left = max(0, deadline - (sent := time.monotonic()))
+            wait = min(left, WAIT_SECONDS_MAX)
             call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
             try:
                 run = await call("jobs.run" if start else "jobs.get_run", **(start or {"id": id}), wait_ms=millis(wait))
@@ -317,7 +331,8 @@ class AsyncJobs:
             failures = 0 if failure is None and time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 await sleep(max(0, min(pause(failures - 1, BACKOFF), deadline - time.monotonic())))
-        raise JobTimeoutError(id, timeout) from failure
+            if time.monotonic() >= deadline:
+                raise JobTimeoutError(id, timeout) from failure
 
     async def _schedule(self, command: str, **named: object) -> JobSchedule:
         return record(JobSchedule, await self._call(command, **checked(named, self._call.exact_values)))
