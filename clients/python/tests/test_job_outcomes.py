@@ -7,7 +7,7 @@ import pickle
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from queue import Queue
 
 from synap import (
@@ -15,6 +15,7 @@ from synap import (
     Delivery,
     Job,
     JobFailedError,
+    JobRun,
     JobTimeoutError,
     Postpone,
     RejectedError,
@@ -64,6 +65,17 @@ class ResultTest(OutcomeTest):
             self.assertEqual(self.jobs.wait_for(copy.copy(caught.exception).id, LIMIT).result, "late")
         with self.fails(RejectedError, "JOB_NOT_FOUND"):
             self.jobs.wait_for("none", LIMIT)
+
+    def test_repeated_start_without_time_to_wait_gets_the_result(self) -> None:
+        with self.jobs.worker(self.name, lambda job: 7, returns_result=True):
+            self.jobs.run_and_wait(self.name, key="k", timeout=LIMIT)
+
+        def repeat() -> JobRun | None:
+            with suppress(JobTimeoutError):  # The machine has stalled.
+                return self.jobs.run_and_wait(self.name, key="k", timeout=1e-9)
+            return None
+
+        self.assertEqual(until(repeat).result, 7)
 
     def test_closing_the_client_ends_a_wait(self) -> None:
         with ThreadPoolExecutor() as pool:

@@ -30,7 +30,7 @@ export class JobTimeoutError extends SynapError {
 }
 
 /** The timeout of a wait covers all its calls. */
-export type WaitCallOptions = Omit<CommandOptions, 'timeoutMs'>;
+export type WaitCallOptions = Omit<CommandOptions, 'timeoutMs' | 'onIgnored'>;
 
 /** The longest wait that the server accepts. */
 const WAIT_MS_MAX = 60_000;
@@ -126,14 +126,21 @@ export class JobWaits {
   ): Promise<JobRun<R>> {
     let failure: SynapError | undefined;
     let failures = 0;
-    do {
+    let canWait = true;
+    const onIgnored = () => (canWait = false);
+    for (;;) {
       const sentAt = performance.now();
-      const leftMs = Math.max(0, Math.ceil(deadline - sentAt));
+      const leftMs = Math.max(1, Math.ceil(deadline - sentAt));
       const waitMs = Math.min(leftMs, WAIT_MS_MAX);
-      const options = { ...call, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
+      const options = { ...call, onIgnored, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
       try {
         const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
-        if (run.status === 'completed') return run;
+        if (run.status === 'completed') {
+          // Without a wait, the reply to the start of an existing job lacks the result.
+          if (canWait || !start) return run;
+          start = undefined;
+          continue;
+        }
         if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
         start = failure = undefined;
       } catch (error) {
@@ -143,8 +150,8 @@ export class JobWaits {
       // A server that replies early, as one without `wait_ms` does, is polled with backoff.
       if (!failure && performance.now() - sentAt >= waitMs / 2) failures = 0;
       else await pause(Math.min(deadline - performance.now(), backoff(BACKOFF, failures++)), call.signal);
-    } while (performance.now() < deadline);
-    throw new JobTimeoutError(id, timeoutMs, failure);
+      if (performance.now() >= deadline) throw new JobTimeoutError(id, timeoutMs, failure);
+    }
   }
 
   async #ask<R>(command: string, args: object, waitMs: number, options: CommandOptions): Promise<JobRun<R>> {

@@ -78,6 +78,14 @@ describe('results', () => {
 });
 
 describe('waits', () => {
+  test('a server without wait_ms is polled, and a repeated start gets the result', async () => {
+    const [synap] = recording('wait_ms');
+    const { type } = await declared(synap);
+    synap.jobs.worker(type, () => 7, { returnsResult: true });
+    const resultOfStart = async () => (await synap.jobs.runAndWait(type, 1, { key: 'k' })).result;
+    expect([await resultOfStart(), await resultOfStart()]).toEqual([7, 7]);
+  });
+
   test('a timeout names the job, which still runs', async () => {
     const synap = client();
     const { type } = await declared(synap);
