@@ -15,6 +15,7 @@ import io.synap.client.work.WorkerListener;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -154,7 +155,9 @@ public final class JobWorkerSetup<P, R> {
     /** Starts a worker whose handler may block. Its return value is the job's result. */
     public Worker handleWithResult(ResultHandler<P, R> handler) {
         Objects.requireNonNull(handler, "handler");
-        return handleAsyncWithResult(job -> CompletableFuture.completedFuture(handler.handle(job)));
+        return start((attempt, job) -> attempt.<Optional<R>>run(
+                () -> CompletableFuture.completedFuture(Optional.ofNullable(handler.handle(job))),
+                result -> attempt.setResult(result.orElse(null), results)));
     }
 
     /** Starts a worker with an asynchronous handler. The value of its stage is the job's result. */
