@@ -292,6 +292,9 @@ def main() -> int:
     if options.jobs < 2000:
         parser.error("a killed member needs the time of 2000 jobs to return")
 
+    if (os.cpu_count() or 1) < 4:
+        # As in `synap cluster local`: members that share a few cores commit faster without C2.
+        os.environ.setdefault("SYNAP_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     folder = Path(tempfile.mkdtemp(prefix="synap-job-trial-"))
     try:
