@@ -41,7 +41,8 @@ public final class NodeJobLoad {
                 || Files.getLastModifiedTime(installed)
                                 .compareTo(Files.getLastModifiedTime(folder.resolve("package-lock.json")))
                         < 0) {
-            var _ = load.start("npm", "ci", "--prefer-offline", "--no-audit", "--no-fund").awaitSuccess("npm ci", TIMEOUT);
+            var _ = load.start("npm", "ci", "--prefer-offline", "--no-audit", "--no-fund")
+                    .awaitSuccess("npm ci", TIMEOUT);
         }
         var _ = load.start("npm", "run", "build").awaitSuccess("npm run build", TIMEOUT);
         return load;

@@ -52,18 +52,24 @@ public final class JobBenchmarks {
                 BenchServer server = env.server(target);
                 record(env, target.name(), load.runFor(server, CONCURRENCY, CLIENT_WARM_UP, duration));
                 env.versusPeers("queue.jobs.single", "one job at a time, median", "ms")
-                        .add(target.name(), load.runFor(server, 1, SINGLE_DURATION, SINGLE_DURATION).p50Millis());
+                        .add(
+                                target.name(),
+                                load.runFor(server, 1, SINGLE_DURATION, SINGLE_DURATION)
+                                        .p50Millis());
             }
         }
         env.note("%d awaited jobs at once, and a worker with the same concurrency", CONCURRENCY);
     }
 
     private static void record(BenchmarkEnvironment env, String name, NodeJobLoad.Result result) {
-        env.versusPeers("queue.jobs.throughput", "start, work, await the result", "jobs/s").add(name, result.cost().perSecond());
+        env.versusPeers("queue.jobs.throughput", "start, work, await the result", "jobs/s")
+                .add(name, result.cost().perSecond());
         env.versusPeers("queue.jobs.p50", "latency, median", "ms").add(name, result.p50Millis());
         env.versusPeers("queue.jobs.p99", "latency, p99", "ms").unguarded().add(name, result.p99Millis());
-        env.versusPeers("queue.jobs.cpu", "server", "µs CPU/job").add(name, result.cost().serverMicros());
-        env.versusPeers("queue.jobs.client", "Node.js", "µs CPU/job").add(name, result.cost().generatorMicros());
+        env.versusPeers("queue.jobs.cpu", "server", "µs CPU/job")
+                .add(name, result.cost().serverMicros());
+        env.versusPeers("queue.jobs.client", "Node.js", "µs CPU/job")
+                .add(name, result.cost().generatorMicros());
         env.printProgress(
                 "%-18s %,8.0f jobs/s, p50 %.1f ms, p99 %.1f ms, CPU of the server %.0f µs, of Node.js %.0f µs",
                 name,
@@ -93,7 +99,10 @@ public final class JobBenchmarks {
     private static Footprint record(BenchmarkEnvironment env, BenchServer server, String id, long jobs)
             throws IOException, InterruptedException {
         Footprint footprint = new Footprint(
-                new BenchHttpClient(server.httpPort()).get("/api/v1/streams").required("data").size(),
+                new BenchHttpClient(server.httpPort())
+                        .get("/api/v1/streams")
+                        .required("data")
+                        .size(),
                 Long.parseLong(Objects.requireNonNull(server.info("memory").get("used_memory"))) / MIB,
                 LiveHeapHistogram.of(env.children(), server.pid()).bytes() / MIB);
         String prefix = "queue.jobs-memory." + id;
@@ -108,7 +117,8 @@ public final class JobBenchmarks {
     private static NodeJobLoad install(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled("node");
         env.assumeInstalled("npm");
-        Optional<Path> folder = SynapHome.find().map(home -> home.resolve("bench/jobs")).filter(Files::isDirectory);
+        Optional<Path> folder =
+                SynapHome.find().map(home -> home.resolve("bench/jobs")).filter(Files::isDirectory);
         env.assume(folder.isPresent(), "it needs a checkout");
         return NodeJobLoad.install(env.children(), folder.orElseThrow());
     }

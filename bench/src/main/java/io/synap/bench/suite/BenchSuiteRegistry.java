@@ -387,7 +387,8 @@ public final class BenchSuiteRegistry {
                 .add("depth", new QueueDepthBenchmark());
         List<BenchmarkTarget<String>> jobTargets = plan.targets("TypeScript");
         plan.peer("valkey").ifPresent(targetAdder(jobTargets, "BullMQ", "BullMQ"));
-        plan.add("jobs-awaited", env -> JobBenchmarks.awaited(env, jobTargets)).add("jobs-memory", JobBenchmarks::memory);
+        plan.add("jobs-awaited", env -> JobBenchmarks.awaited(env, jobTargets))
+                .add("jobs-memory", JobBenchmarks::memory);
     }
 
     private static void streams(SuitePlan plan) {

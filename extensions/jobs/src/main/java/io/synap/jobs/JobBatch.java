@@ -203,7 +203,8 @@ final class JobBatch {
 
     /** Answers the starts of a type. Returns those to execute again, because the queue has refused their messages. */
     private List<AsyncCall> onPublished(JobType type, List<Start> started, Value response) {
-        List<JobRun> unpublished = started.stream().map(start -> start.job().run()).toList();
+        List<JobRun> unpublished =
+                started.stream().map(start -> start.job().run()).toList();
         List<JobRun> published = runs.onPublished(contents, type, unpublished, response);
         for (int i = 0; i < published.size(); i++) {
             started.get(i).call().markChanged();

@@ -41,7 +41,12 @@ final class JobReportCommand {
      * @param percent negative if it is absent
      */
     private record Report(
-            JobType type, String receipt, long percent, Optional<String> note, Optional<JsonNode> result, int resultBytes) {
+            JobType type,
+            String receipt,
+            long percent,
+            Optional<String> note,
+            Optional<JsonNode> result,
+            int resultBytes) {
         static Report of(JobStore.Contents contents, ExtensionRequest request) {
             JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.READ);
             if (type.runsInServer()) {

@@ -207,7 +207,8 @@ final class JobRunHistory {
     }
 
     static String refusalReason(Value publishResponse) {
-        return "the queue has refused the message: " + publishResponse.get("error").text();
+        return "the queue has refused the message: "
+                + publishResponse.get("error").text();
     }
 
     /**
@@ -377,6 +378,8 @@ final class JobRunHistory {
                 settings.historyMax(),
                 FINISHED_RUNS_MAX / Math.max(1, contents.list(JobType.class).size()));
         Collection<JobRun> runs = contents.runs(type.id(), group);
-        return runs.stream().limit(Math.max(0, runs.size() + addedRuns - runsMax)).toList();
+        return runs.stream()
+                .limit(Math.max(0, runs.size() + addedRuns - runsMax))
+                .toList();
     }
 }

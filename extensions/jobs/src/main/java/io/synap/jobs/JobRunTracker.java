@@ -88,8 +88,9 @@ final class JobRunTracker {
      */
     static JobStore.QueueCheckpoint checkpointWith(
             JobStore.Contents contents, List<JobRun> runs, long acked, long removed) {
-        long deliveries =
-                runs.stream().mapToLong(run -> unrecordedAttempts(contents, run)).sum();
+        long deliveries = runs.stream()
+                .mapToLong(run -> unrecordedAttempts(contents, run))
+                .sum();
         return lastCheckpoint(contents, runs.getFirst().type()).plus(deliveries, acked, removed);
     }
 
@@ -128,7 +129,9 @@ final class JobRunTracker {
         lastPolls.values().removeIf(LastPoll::isOlderThanBusyPause);
         lastPolls.put(
                 type.id(),
-                new LastPoll(System.nanoTime(), lastCheckpoint(contents, type.id()).counts().acked()));
+                new LastPoll(
+                        System.nanoTime(),
+                        lastCheckpoint(contents, type.id()).counts().acked()));
     }
 
     /**
@@ -177,8 +180,12 @@ final class JobRunTracker {
         MessagePage head = queues.messages(type.queue(), PAGE_MESSAGES, Optional.empty());
         long lastId = head.cursor().isEmpty()
                 ? Long.MAX_VALUE
-                : head.messages().stream().mapToLong(StoredMessage::messageId).max().orElse(0);
-        Map<String, JobRun> runsInQueue = deriveRuns(contents, type, head.messages().iterator());
+                : head.messages().stream()
+                        .mapToLong(StoredMessage::messageId)
+                        .max()
+                        .orElse(0);
+        Map<String, JobRun> runsInQueue =
+                deriveRuns(contents, type, head.messages().iterator());
         List<JobRun> missing = contents.runs(type.id(), JobStore.Group.OPEN).stream()
                 .filter(run -> run.state().messageId() != 0 && run.state().messageId() <= lastId)
                 .filter(run -> !runsInQueue.containsKey(run.id()))
@@ -214,7 +221,8 @@ final class JobRunTracker {
                 .forEach(run -> runsByMessage.put(run.state().messageId(), run));
         for (StoredMessage message : runHistory.peekAll(type, List.copyOf(runsByMessage.values()))) {
             runsInQueue.put(
-                    Objects.requireNonNull(runsByMessage.get(message.messageId())).id(),
+                    Objects.requireNonNull(runsByMessage.get(message.messageId()))
+                            .id(),
                     runHistory.deriveRunFromMessage(contents, type, message));
         }
     }
@@ -225,7 +233,8 @@ final class JobRunTracker {
      */
     private void reconcile(
             JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats statsBeforeScan) {
-        Map<String, JobRun> runsInQueue = deriveRuns(contents, type, messages(type).iterator());
+        Map<String, JobRun> runsInQueue =
+                deriveRuns(contents, type, messages(type).iterator());
         // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
         // two polls.
         boolean checksDeadRuns = !type.runsInServer()

@@ -66,7 +66,12 @@ record JobSchedule(
                 /* skipsOverlap= */ false,
                 /* paused= */ false,
                 createdMs,
-                new Position(createdMs, /* nextMs= */ 0, /* lastTickMs= */ 0, /* lastMissedMs= */ 0, /* lastSkippedMs= */ 0));
+                new Position(
+                        createdMs,
+                        /* nextMs= */ 0,
+                        /* lastTickMs= */ 0,
+                        /* lastMissedMs= */ 0,
+                        /* lastSkippedMs= */ 0));
     }
 
     JsonNode payloadJson() {
@@ -81,13 +86,29 @@ record JobSchedule(
     JobSchedule resumingAfter(long millis, boolean isPaused) {
         return withPosition(
                 new Position(
-                        millis, cronExpression().nextTickAfter(millis), position.lastTickMs(), position.lastMissedMs(), position.lastSkippedMs()),
+                        millis,
+                        cronExpression().nextTickAfter(millis),
+                        position.lastTickMs(),
+                        position.lastMissedMs(),
+                        position.lastSkippedMs()),
                 isPaused);
     }
 
     JobSchedule withPosition(Position other, boolean isPaused) {
         return new JobSchedule(
-                id, type, cron, timeZone, payload, jitterMs, missed, missedMax, lateMsMax, skipsOverlap, isPaused, createdMs, other);
+                id,
+                type,
+                cron,
+                timeZone,
+                payload,
+                jitterMs,
+                missed,
+                missedMax,
+                lateMsMax,
+                skipsOverlap,
+                isPaused,
+                createdMs,
+                other);
     }
 
     String overlap() {

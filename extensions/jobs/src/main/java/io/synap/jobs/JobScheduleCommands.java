@@ -134,7 +134,9 @@ final class JobScheduleCommands {
         JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
         String id = LogProjectStore.checkId("schedule", request.text(ID));
         Optional<JobSchedule> existing = scheduler.find(contents, id);
-        if (request.flag(UPSERT) && existing.isPresent() && existing.get().type().equals(type.id())) {
+        if (request.flag(UPSERT)
+                && existing.isPresent()
+                && existing.get().type().equals(type.id())) {
             return redeclare(contents, existing.get(), request);
         }
         if (existing.isPresent()) {
@@ -312,7 +314,9 @@ final class JobScheduleCommands {
                         .put(
                                 "last_missed_ms",
                                 JobReplyFieldFilter.orNull(schedule.position().lastMissedMs()))
-                        .put("last_skipped_ms", JobReplyFieldFilter.orNull(schedule.position().lastSkippedMs()))
+                        .put(
+                                "last_skipped_ms",
+                                JobReplyFieldFilter.orNull(schedule.position().lastSkippedMs()))
                         .put("last_error", scheduler.error(schedule)))
                 .set("payload", schedule.payloadJson());
     }

@@ -39,7 +39,12 @@ final class JobScheduler {
     /** The built-in schedules. A stored schedule with the same id overrides its default. */
     private volatile List<JobSchedule> defaults = List.of();
 
-    JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs, JobRunTracker runTracker) {
+    JobScheduler(
+            LogProjectStore store,
+            JobSettings settings,
+            JobStore jobStore,
+            JobRunHistory runs,
+            JobRunTracker runTracker) {
         this.runTracker = runTracker;
         this.settings = settings;
         this.store = store;

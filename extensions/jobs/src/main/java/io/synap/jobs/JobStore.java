@@ -129,7 +129,8 @@ final class JobStore {
             "seen");
 
     /** A cached item with the position of its event. The item is null for a job result or an unknown kind. */
-    private record CachedItem(long offset, String streamId, @Nullable Item item) {}
+    private record CachedItem(
+            long offset, String streamId, @Nullable Item item) {}
 
     private record MessageKey(String type, long messageId) {
         static MessageKey of(JobRun run) {
@@ -271,7 +272,9 @@ final class JobStore {
             }
             List<String> removedKeys = keysOf(transaction.removedRuns());
             Arguments request = transaction.toArguments(
-                    events, removedKeys.stream().map(key -> cached(key).streamId()).toList(), nextOffset);
+                    events,
+                    removedKeys.stream().map(key -> cached(key).streamId()).toList(),
+                    nextOffset);
             Optional<JobTransaction.Outcome> outcome =
                     transaction.outcomeOf(Caller.await(durableClient.command("transaction.run", request)));
             if (outcome.isEmpty()) {
@@ -306,8 +309,8 @@ final class JobStore {
 
         private void put(CompactedTable target, List<? extends Item> changed) {
             createRoomIfAbsent();
-            long lastOffset =
-                    target.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
+            long lastOffset = target.putAfter(
+                    lastStreamId, changed.stream().map(JobStore::row).toList());
             cacheWritten(changed, nextStreamIds(changed.size()), lastOffset);
         }
 

@@ -67,7 +67,8 @@ final class JobTransaction {
      */
     Arguments toArguments(List<Arguments> events, List<String> removedStreamIds, long nextOffset) {
         List<Arguments> steps = new ArrayList<>();
-        steps.add(step("stream.mpublish", Arguments.none().text("room", JobStore.ROOM).objects("events", events)));
+        steps.add(step(
+                "stream.mpublish", Arguments.none().text("room", JobStore.ROOM).objects("events", events)));
         Arguments watchedReceipts = Arguments.none();
         receiptsByQueue.forEach((queue, receipts) -> {
             watchedReceipts.texts(queue, receipts);
@@ -84,7 +85,9 @@ final class JobTransaction {
                     "queue.mpublish",
                     Arguments.none()
                             .text("queue", JobType.queue(jobs.getFirst().run().type()))
-                            .objects("messages", jobs.stream().map(UnpublishedJob::message).toList())));
+                            .objects(
+                                    "messages",
+                                    jobs.stream().map(UnpublishedJob::message).toList())));
         }
         return Arguments.none()
                 .objects("commands", steps)
@@ -135,8 +138,8 @@ final class JobTransaction {
     private static Optional<SynapException> errorOf(Value result) {
         return result.get("code")
                 .textIfAny()
-                .map(code ->
-                        new SynapException(ErrorCode.valueOf(code), result.get("error").text()));
+                .map(code -> new SynapException(
+                        ErrorCode.valueOf(code), result.get("error").text()));
     }
 
     /** Returns the message ids of a {@link #publish}; none if the queue has refused the messages. */

@@ -101,7 +101,9 @@ final class JobTypeCommands {
         List<JobType> all = JobTypeRegistry.all(contents);
         Optional<JobType> existing =
                 all.stream().filter(type -> type.id().equals(id)).findFirst();
-        if (request.flag(UPSERT) && existing.isPresent() && existing.get().handler().equals(handler)) {
+        if (request.flag(UPSERT)
+                && existing.isPresent()
+                && existing.get().handler().equals(handler)) {
             return redeclare(contents, existing.get(), request);
         }
         if (RESERVED_NAMES.contains(id) || existing.isPresent()) {
@@ -241,7 +243,9 @@ final class JobTypeCommands {
                 .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
                 .put("in_flight_max", settings.inFlightMax().orElse(0))
                 .put("rate_max", settings.rateMax().orElse(0))
-                .put("rate_period_ms", settings.ratePeriod().orElse(DEFAULT_RATE_PERIOD).toMillis())
+                .put(
+                        "rate_period_ms",
+                        settings.ratePeriod().orElse(DEFAULT_RATE_PERIOD).toMillis())
                 .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
                 .put("paused", settings.paused().orElse(false))
                 .put(
@@ -250,6 +254,8 @@ final class JobTypeCommands {
                 .put("running", queue.map(QueueStats::inFlight).orElse(0L))
                 .put("completed", queue.map(stats -> stats.counts().acked()).orElse(0L))
                 .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L))
-                .put("workers_connected", queue.map(QueueStats::workersConnected).orElse(0)));
+                .put(
+                        "workers_connected",
+                        queue.map(QueueStats::workersConnected).orElse(0)));
     }
 }

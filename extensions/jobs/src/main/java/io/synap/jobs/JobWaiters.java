@@ -67,7 +67,10 @@ final class JobWaiters implements JobStore.RunListener {
     void add(AsyncCall call, int status, JobRun run) {
         String id = run.id();
         synchronized (this) {
-            awaitedRuns.computeIfAbsent(id, _ -> new AwaitedRun(run)).statusByCall.put(call, status);
+            awaitedRuns
+                    .computeIfAbsent(id, _ -> new AwaitedRun(run))
+                    .statusByCall
+                    .put(call, status);
             waiterCount++;
         }
         var _ = call.beginWait().thenRun(() -> endWait(call, status, id));

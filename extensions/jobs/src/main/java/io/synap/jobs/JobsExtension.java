@@ -57,7 +57,10 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(HttpAndMailTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::hardDeleteIf, context.get(ExtensionFeatureLevel.class)),
+                new JobService.Dependencies(
+                        context.get(RequestRollupJob.class),
+                        logs.projects()::hardDeleteIf,
+                        context.get(ExtensionFeatureLevel.class)),
                 handlers);
     }
 }

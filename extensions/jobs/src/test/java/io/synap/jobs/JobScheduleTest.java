@@ -10,7 +10,8 @@ class JobScheduleTest {
     private static final String STORED_BY_VERSION_1_1 = """
         {"id":"s","type":"mail","cron":"@daily","time_zone":"UTC","payload":"{}","jitter_ms":0,"missed":"one",\
         "missed_max":100,"late_ms_max":60000,"paused":false,"created_ms":7,\
-        "position":{"after_ms":7,"next_ms":0,"last_tick_ms":0,"last_missed_ms":0}}""";
+        "position":{"after_ms":7,"next_ms":0,"last_tick_ms":0,"last_missed_ms":0}}\
+        """;
 
     @Test
     void scheduleThatAllowsOverlapsIsStoredAsInVersionOneOne() {

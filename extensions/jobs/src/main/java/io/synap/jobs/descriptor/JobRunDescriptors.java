@@ -82,7 +82,8 @@ public final class JobRunDescriptors {
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(JOB_RUN_TYPE, "The runs."))
             .route(CommandRoute.get("/api/v1/jobs/runs"));
-    public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result, and can wait for its end.")
+    public static final CommandSpec GET_RUN = ALL.read(
+                    "jobs.get_run", "Shows a job with its result, and can wait for its end.")
             .takes(ID, optional(WAIT_MS))
             .returns(RUN_STATE, optional(RESULT))
             .with(CommandTrait.WAITS_ON_REQUEST)

@@ -41,7 +41,8 @@ public final class JobScheduleDescriptors {
             string("overlap", "What a tick does while a job of the schedule is unfinished: allow or skip.");
     private static final Field NEXT_MS = integer("next_ms", "The next firing time.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
-    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last missed tick that was not published.");
+    private static final Field LAST_MISSED_MS =
+            integer("last_missed_ms", "The last missed tick that was not published.");
     private static final Field LAST_SKIPPED_MS =
             integer("last_skipped_ms", "The last tick that was skipped, because a job of the schedule was unfinished.");
     public static final Field FROM = field(

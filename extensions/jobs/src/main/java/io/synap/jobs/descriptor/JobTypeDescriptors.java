@@ -66,8 +66,17 @@ public final class JobTypeDescriptors {
             integer("completed", "Jobs that were acknowledged since the queue was created."),
             integer("dead_letters", "Jobs that were dead-lettered."),
             optional(integer("workers_connected", "Workers that subscribe, wait in a receive, or hold a job.")));
-    private static final FieldSchema JOB_SETTINGS =
-            optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY, IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS);
+    private static final FieldSchema JOB_SETTINGS = optional(
+            DESCRIPTION,
+            URL,
+            SECRET,
+            ATTEMPTS_MAX,
+            BACKOFF_MS,
+            TIMEOUT_MS,
+            CONCURRENCY,
+            IN_FLIGHT_MAX,
+            RATE_MAX,
+            RATE_PERIOD_MS);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 

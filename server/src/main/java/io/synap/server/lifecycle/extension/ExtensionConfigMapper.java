@@ -170,6 +170,10 @@ public final class ExtensionConfigMapper {
 
     private static JobSettings jobs(JobsConfig config, int commandBatchMax) {
         return new JobSettings(
-                config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused(), commandBatchMax);
+                config.webhookHosts(),
+                config.waitingMax(),
+                config.historyMax(),
+                config.defaultsPaused(),
+                commandBatchMax);
     }
 }

@@ -38,9 +38,7 @@ class JobResultsTest {
     private static final HoldingClock CLOCK = new HoldingClock();
     private static final TestHttpClient HTTP = new TestHttpClient();
     private static final LogServerFixture SERVER = LogServerFixture.start(
-            CLOCK.withZone(ZoneOffset.UTC),
-            "jobs.webhook_hosts=[127.0.0.1]",
-            "jobs.history_max=" + HISTORY_MAX);
+            CLOCK.withZone(ZoneOffset.UTC), "jobs.webhook_hosts=[127.0.0.1]", "jobs.history_max=" + HISTORY_MAX);
 
     private final JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'worker','timeout_ms':600000");
     private final JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null);
@@ -63,7 +61,8 @@ class JobResultsTest {
 
         private static boolean isReadByJobs() {
             return StackWalker.getInstance()
-                    .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(LogProjectStore.class.getName())));
+                    .walk(frames ->
+                            frames.anyMatch(frame -> frame.getClassName().equals(LogProjectStore.class.getName())));
         }
     }
 
@@ -92,7 +91,10 @@ class JobResultsTest {
     }
 
     private void complete(String id, String receipt, Object result) {
-        send(id, "jobs.report", "'type':'" + jobs.type + "','receipt':'" + receipt + "','complete':true,'result':" + result);
+        send(
+                id,
+                "jobs.report",
+                "'type':'" + jobs.type + "','receipt':'" + receipt + "','complete':true,'result':" + result);
     }
 
     private void beginWait(String id, String run) throws InterruptedException {
@@ -134,7 +136,8 @@ class JobResultsTest {
     private List<Delivery<String>> receive(int count) {
         List<Delivery<String>> deliveries = new ArrayList<>();
         Eventually.until(() -> {
-            deliveries.addAll(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(count - deliveries.size())));
+            deliveries.addAll(
+                    jobs.queues.receive(jobs.name, ReceiveOptions.none().max(count - deliveries.size())));
             return deliveries.size() == count;
         });
         return deliveries;
@@ -192,7 +195,8 @@ class JobResultsTest {
             assertThat(status(id)).as(id).isEqualTo("waiting");
         }
         assertThat(jobs.ids()).containsExactly(jobs.type + ":first", jobs.type + ":second");
-        assertThat(SERVER.get("/api/v1/jobs/runs/" + jobs.type + ":large").status()).isEqualTo(404);
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + jobs.type + ":large").status())
+                .isEqualTo(404);
     }
 
     @Test
@@ -212,7 +216,8 @@ class JobResultsTest {
         jobs.queues.nack(deliveries.getFirst(), Nack.now());
         String current = jobs.receive().receipt();
 
-        inOneBatch(() -> IntStream.rangeClosed(0, count).forEach(i -> complete("c" + i, deliveries.get(i).receipt(), i)));
+        inOneBatch(() -> IntStream.rangeClosed(0, count)
+                .forEach(i -> complete("c" + i, deliveries.get(i).receipt(), i)));
 
         assertThat(status("c0")).contains("LEASE_LOST");
         for (int i = 1; i <= count; i++) {
@@ -222,7 +227,11 @@ class JobResultsTest {
         complete("c0", current, 77);
         assertThat(reply("k0").at("/payload/result").asInt()).isEqualTo(77);
         assertThat(jobs.get("/runs?type=" + jobs.type).path("data")).hasSize(HISTORY_MAX);
-        assertThat(SERVER.client().rooms().blocking().read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000)).events())
+        assertThat(SERVER.client()
+                        .rooms()
+                        .blocking()
+                        .read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000))
+                        .events())
                 .filteredOn(event -> event.key().orElseThrow().contains(jobs.type + ":k"))
                 .hasSize(2 * HISTORY_MAX);
     }
@@ -237,7 +246,8 @@ class JobResultsTest {
         } finally {
             service().start();
         }
-        assertThat(jobs.get("/runs/" + jobs.type + ":message:1").path("result").asInt()).isEqualTo(7);
+        assertThat(jobs.get("/runs/" + jobs.type + ":message:1").path("result").asInt())
+                .isEqualTo(7);
         assertThat(jobs.queues.length(jobs.name)).isZero();
     }
 
@@ -246,7 +256,8 @@ class JobResultsTest {
         start("acked", ",'wait_ms':60000");
         start("rejected", ",'wait_ms':60000");
         Delivery<String> first = jobs.receive();
-        jobs.post("/" + jobs.type + "/progress", "{'receipt':'" + first.receipt() + "','result':7}").ok();
+        jobs.post("/" + jobs.type + "/progress", "{'receipt':'" + first.receipt() + "','result':7}")
+                .ok();
         jobs.queues.ack(first);
         jobs.queues.reject(jobs.receive(), "no such user");
 
@@ -331,8 +342,8 @@ class JobResultsTest {
                 MockHttpServer.respond(exchange, 204, "");
             }
         })) {
-            JobQueueFixture hooks =
-                    new JobQueueFixture(SERVER, "'handler':'webhook','timeout_ms':600000,'url':'" + receiver.url() + "'");
+            JobQueueFixture hooks = new JobQueueFixture(
+                    SERVER, "'handler':'webhook','timeout_ms':600000,'url':'" + receiver.url() + "'");
             String hanging = hooks.run("{'payload':'hang'}");
             Eventually.until(called::isDone);
             beginWait("next", hooks.run("{}"));
@@ -350,7 +361,8 @@ class JobResultsTest {
         assertThat(status("k")).isEqualTo("waiting");
         String id = jobs.type + ":k";
         assertThat(SERVER.get("/api/v1/jobs/runs/" + id + "?wait_ms=1").text()).contains("waiting");
-        assertThat(SERVER.get("/api/v1/jobs/runs/" + id + "?wait_ms=60001").code()).isEqualTo("INVALID_ARGUMENT");
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + id + "?wait_ms=60001").code())
+                .isEqualTo("INVALID_ARGUMENT");
 
         beginWait("read", id);
         start("write", ",'wait_ms':60000");
@@ -381,16 +393,24 @@ class JobResultsTest {
 
     @Test
     void repeatedDeclarationOfATypeKeepsItsSecretAndItsPause() {
-        JobQueueFixture hooks = new JobQueueFixture(SERVER, "'handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'");
-        String declaration = "{'type':'" + hooks.type + "','handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'";
+        JobQueueFixture hooks =
+                new JobQueueFixture(SERVER, "'handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'");
+        String declaration =
+                "{'type':'" + hooks.type + "','handler':'webhook','upsert':true,'url':'http://127.0.0.1:1/'";
         hooks.queues.pause(hooks.name);
         long revision = storedType(hooks).offset();
 
-        assertThat(hooks.post("", declaration + "}").toString()).startsWith("200").doesNotContain("whsec_");
+        assertThat(hooks.post("", declaration + "}").toString())
+                .startsWith("200")
+                .doesNotContain("whsec_");
         assertThat(storedType(hooks).offset()).isEqualTo(revision);
-        assertThat(hooks.post("", declaration + ",'attempts_max':9}").text()).contains("\"attempts_max\":9", "\"paused\":true");
-        assertThat(storedType(hooks).value()).contains(hooks.created.path("secret").asText());
-        assertThat(hooks.post("", "{'type':'" + hooks.type + "','handler':'worker','upsert':true}").code()).isEqualTo("ID_TAKEN");
+        assertThat(hooks.post("", declaration + ",'attempts_max':9}").text())
+                .contains("\"attempts_max\":9", "\"paused\":true");
+        assertThat(storedType(hooks).value())
+                .contains(hooks.created.path("secret").asText());
+        assertThat(hooks.post("", "{'type':'" + hooks.type + "','handler':'worker','upsert':true}")
+                        .code())
+                .isEqualTo("ID_TAKEN");
     }
 
     @Test
@@ -401,14 +421,21 @@ class JobResultsTest {
         jobs.run("{}");
         jobs.run("{}");
 
-        assertThat(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(2).consumer("c"))).hasSize(1);
+        assertThat(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(2).consumer("c")))
+                .hasSize(1);
         assertThat(jobs.get("/" + jobs.type).toString())
                 .contains("\"in_flight_max\":1,\"rate_max\":50,\"rate_period_ms\":2000", "\"workers_connected\":1");
         assertThat(jobs.post("", declaration + "'rate_period_ms':0}").code()).isEqualTo("INVALID_ARGUMENT");
     }
 
     private static RoomEvent<String> storedType(JobQueueFixture type) {
-        return SERVER.client().rooms().blocking().read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000)).events().stream()
+        return SERVER
+                .client()
+                .rooms()
+                .blocking()
+                .read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000))
+                .events()
+                .stream()
                 .filter(event -> event.key().orElseThrow().equals("type/" + type.type))
                 .findFirst()
                 .orElseThrow();

@@ -33,7 +33,10 @@ class JobWaitClusterTest {
             for (int i = 0; i < WAITS; i++) {
                 socket.send("jobs.run", "{'type':'mail','key':'k','wait_ms':60000}");
             }
-            assertThat(socket.ask("kv.get", "{'key':'absent'}").path("request_id").asText()).isEqualTo("kv.get");
+            assertThat(socket.ask("kv.get", "{'key':'absent'}")
+                            .path("request_id")
+                            .asText())
+                    .isEqualTo("kv.get");
             complete(cluster, follower, 7);
             for (int i = 0; i < WAITS; i++) {
                 assertThat(succeeded(socket.next()).path("result").asInt()).isEqualTo(7);
@@ -45,7 +48,10 @@ class JobWaitClusterTest {
             assertThat(overHttp.join().body()).contains("\"result\":9");
 
             socket.send("jobs.run", "{'type':'mail','key':'moved','wait_ms':60000}");
-            assertThat(succeeded(socket.ask("jobs.get_run", "{'id':'mail:moved'}")).path("status").asText()).isEqualTo("waiting");
+            assertThat(succeeded(socket.ask("jobs.get_run", "{'id':'mail:moved'}"))
+                            .path("status")
+                            .asText())
+                    .isEqualTo("waiting");
             cluster.transferTo(followers.getLast());
             // The start has happened, so its reply must not invite a retry.
             assertThat(socket.next().toString()).containsAnyOf("\"status\":\"waiting\"", "LEADER_LOST");

@@ -245,7 +245,8 @@ public final class WriteFaultAgent {
     public static void onCallCreated(Object call) {
         if (trial != null) {
             Set<String> stack = stack();
-            if (Stream.of("ExtensionThreadPools", "JobGroupCommit", "RemoteCommandServer").anyMatch(stack::contains)) {
+            if (Stream.of("ExtensionThreadPools", "JobGroupCommit", "RemoteCommandServer")
+                    .anyMatch(stack::contains)) {
                 REQUEST_CALLS.add(call);
             }
         }

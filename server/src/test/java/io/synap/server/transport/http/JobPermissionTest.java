@@ -111,14 +111,19 @@ class JobPermissionTest {
         ask(owner, "POST /jobs/quiet/progress", "{'receipt':'1-1','complete':true,'result':'hidden'}");
         String shown = "200 {\"id\":\"quiet:done\",\"type\":\"quiet\",\"queue\":\"{logs}:jobs:quiet\"}";
 
-        assertThat(ask(owner, "POST /jobs/quiet/run", "{'key':'done','wait_ms':1}")).contains("hidden");
-        assertThat(ask(writer, "POST /jobs/quiet/run", "{'key':'done','wait_ms':1}")).startsWith("403");
-        assertThat(ask(writer, "POST /jobs/quiet/run", "{'key':'other','wait_ms':1}")).startsWith("403");
+        assertThat(ask(owner, "POST /jobs/quiet/run", "{'key':'done','wait_ms':1}"))
+                .contains("hidden");
+        assertThat(ask(writer, "POST /jobs/quiet/run", "{'key':'done','wait_ms':1}"))
+                .startsWith("403");
+        assertThat(ask(writer, "POST /jobs/quiet/run", "{'key':'other','wait_ms':1}"))
+                .startsWith("403");
         assertThat(ask(owner, "GET /jobs/runs/quiet:other", "")).startsWith("404");
         assertThat(ask(writer, "GET /jobs/runs/quiet:done?wait_ms=1", "")).startsWith("403");
         assertThat(ask(writer, "POST /jobs/runs/quiet:done/cancel", "")).isEqualTo(shown);
-        assertThat(ask(key("quiet", "read"), "POST /jobs/runs/quiet:done/cancel", "")).startsWith("403");
-        assertThat(ask(key("mine", "*"), "POST /jobs/runs/quiet:done/cancel", "")).startsWith("404");
+        assertThat(ask(key("quiet", "read"), "POST /jobs/runs/quiet:done/cancel", ""))
+                .startsWith("403");
+        assertThat(ask(key("mine", "*"), "POST /jobs/runs/quiet:done/cancel", ""))
+                .startsWith("404");
         assertThat(ask(key("quiet", "configure"), "POST /jobs", "{'type':'quiet','handler':'worker','upsert':true}"))
                 .startsWith("200")
                 .doesNotContain("hidden");

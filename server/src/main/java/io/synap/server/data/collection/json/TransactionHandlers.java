@@ -266,7 +266,13 @@ final class TransactionHandlers {
         OpenTransactionRegistry.OpenTransaction transaction =
                 openTransactions.removeForExecution(owner, accessor.now());
         try {
-            execute(call, transaction.steps, transaction.watched, Map.of(), WatchedReceipts.NONE, /* isFirstAccessCheck= */ false);
+            execute(
+                    call,
+                    transaction.steps,
+                    transaction.watched,
+                    Map.of(),
+                    WatchedReceipts.NONE,
+                    /* isFirstAccessCheck= */ false);
         } catch (WalFullException | ShardBusyException e) {
             openTransactions.restore(owner, transaction);
             throw e;
