@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Keeps a limited number of calls in flight, and sends the others in FIFO order. Thread-safe. It holds one entry for each
+ * Keeps a limited number of calls or waits in flight, and begins the others in FIFO order. Thread-safe. It holds one entry for each
  * wait that the application has open, until that wait's timeout.
  */
 final class JobCallQueue {
@@ -27,11 +27,7 @@ final class JobCallQueue {
         this.inFlightMax = inFlightMax;
     }
 
-    synchronized boolean isFull() {
-        return inFlight == inFlightMax;
-    }
-
-    /** How long a call may wait on the server. While others are queued, the calls take turns. */
+    /** How long a call may wait on the server, if the calls are to take turns while others are queued. */
     synchronized Duration longPollMax() {
         return queued.isEmpty() ? LONG_POLL : CONTENDED_LONG_POLL;
     }
@@ -49,7 +45,7 @@ final class JobCallQueue {
     }
 
     private synchronized boolean acquireOrEnqueue(Runnable task) {
-        if (isFull()) {
+        if (inFlight == inFlightMax) {
             queued.add(task);
             return false;
         }

@@ -1,6 +1,5 @@
 package io.synap.client.job;
 
-import io.synap.client.callback.OwnThreads;
 import io.synap.client.codec.Codec;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
@@ -9,15 +8,21 @@ import io.synap.client.work.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Waits for the end of one job with consecutive long polls, through reconnects and failovers. Thread-safe; it has one
  * call in flight at a time. The first call can also start the job.
+ *
+ * <p>It takes one of the client's slots before it starts the job, and keeps it until the end. If a started job had to queue
+ * for its wait, its run could leave the history meanwhile.
  */
 final class JobResultWait<R> {
+    private static final Duration LONG_POLL_MAX = Duration.ofSeconds(30);
+
     /** The time after the timeout in which the reply to the last long poll can still arrive. */
-    private static final Duration REPLY_GRACE = Duration.ofSeconds(1);
+    private static final Duration REPLY_GRACE = Duration.ofSeconds(2);
 
     /** Keeps a deadline within the range of {@link System#nanoTime}. */
     private static final Duration TIMEOUT_MAX = Duration.ofDays(36_500);
@@ -26,10 +31,12 @@ final class JobResultWait<R> {
     private final JobCallLimits limits;
     private final Codec<R> results;
     private final String id;
+    private final Arguments lookup;
     private final Duration timeout;
     private final long deadlineNanos;
     private final Backoff backoff = JobCommands.newBackoff();
     private final CompletableFuture<JobRun<R>> ended = Caller.newFuture();
+    private final AtomicBoolean hasBegun = new AtomicBoolean();
 
     /** The arguments that start the job; null once the server has confirmed that it exists. */
     private volatile @Nullable Arguments start;
@@ -48,6 +55,7 @@ final class JobResultWait<R> {
         this.limits = limits;
         this.results = results;
         this.id = id;
+        this.lookup = JobCommands.id(id);
         this.timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;
         this.deadlineNanos = System.nanoTime() + this.timeout.toNanos();
     }
@@ -60,49 +68,54 @@ final class JobResultWait<R> {
 
     CompletionStage<JobRun<R>> await() {
         JobCommands.unlessDone(ended, timeout.plus(REPLY_GRACE), this::timeOut);
-        var unused = ended.whenComplete((run, failure) -> cancelCall());
-        send();
+        CompletableFuture<?> slot = limits.resultWaits.submit(() -> {
+            begin();
+            return ended;
+        });
+        if (start == null && !hasBegun.get()) {
+            // Without a slot, it still looks once whether the job has ended in time.
+            JobCommands.unlessDone(ended, timeout, this::begin);
+        }
+        var unused = ended.whenComplete((run, failure) -> {
+            slot.cancel(false);
+            cancelCall();
+        });
         return ended;
+    }
+
+    private void begin() {
+        if (hasBegun.compareAndSet(false, true)) {
+            send();
+        }
     }
 
     private void send() {
         if (ended.isDone()) {
             return;
         }
+        // The millisecond rounds up, so that the last reply arrives after the deadline.
+        long remainingMillis = Math.max(0, remaining().toMillis()) + 1;
+        Duration wait = Duration.ofMillis(Math.min(LONG_POLL_MAX.toMillis(), remainingMillis));
+        earlyUntilNanos = JobCommands.immediateUntilNanos(wait);
         Arguments arguments = start;
-        boolean startsOnly = arguments != null && limits.resultWaits.isFull();
-        CompletableFuture<Value> call = arguments != null && startsOnly
-                ? limits.starts.submit(() -> caller.call(JobCommands.RUN, arguments))
-                : limits.resultWaits.submit(() -> longPoll(arguments));
-        currentCall = call;
+        CompletionStage<Value> call = arguments == null
+                ? JobCommands.longPoll(caller, JobCommands.GET_RUN, lookup, wait)
+                : JobCommands.longPoll(caller, JobCommands.RUN, arguments, wait);
+        currentCall = call.toCompletableFuture();
         if (ended.isDone()) {
             cancelCall();
         }
-        var unused = call.thenAccept(reply -> onReply(reply, startsOnly)).exceptionally(failure -> {
+        var unused = call.thenAccept(this::onReply).exceptionally(failure -> {
             onFailure(Caller.cause(failure));
             return null;
         });
     }
 
-    private CompletionStage<Value> longPoll(@Nullable Arguments arguments) {
-        // The millisecond rounds up, so that the last reply arrives after the deadline.
-        long remainingMillis = Math.max(0, remaining().toMillis()) + 1;
-        Duration wait =
-                Duration.ofMillis(Math.min(limits.resultWaits.longPollMax().toMillis(), remainingMillis));
-        earlyUntilNanos = JobCommands.immediateUntilNanos(wait);
-        return arguments == null
-                ? JobCommands.longPoll(caller, JobCommands.GET_RUN, JobCommands.id(id), wait)
-                : JobCommands.longPoll(caller, JobCommands.RUN, arguments, wait);
-    }
-
-    private void onReply(Value reply, boolean isFromPlainStart) {
+    private void onReply(Value reply) {
         JobRun<R> run = new JobRun<>(reply, results);
         start = null;
         lastFailure = null;
-        if (isFromPlainStart) {
-            // This reply has no result, even if a job with the same key has completed.
-            OwnThreads.BACKGROUND.execute(this::send);
-        } else if (run.status() == JobStatus.COMPLETED) {
+        if (run.status() == JobStatus.COMPLETED) {
             ended.complete(run);
         } else if (run.status().hasEnded()) {
             ended.completeExceptionally(new JobFailedException(run));

@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An awaited job has not ended in time. The job continues, so you can wait for it again or cancel it. If no server has
- * answered, the job may not have been started.
+ * An awaited job has not ended in time. The job continues, so you can wait for it again or cancel it. The job may not have
+ * been started if no server has answered, or if all of the client's waits were in use.
  */
 public final class JobTimeoutException extends RuntimeException {
     private final String jobId;

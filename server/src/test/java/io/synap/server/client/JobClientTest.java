@@ -297,11 +297,17 @@ final class JobClientTest {
                     .mapToObj(i ->
                             jobs.runAndWait(type, Integer.toString(i), SOON).toCompletableFuture())
                     .toList();
-            until(() -> stats().depth() == 300);
+            // A quarter of the calls may wait, and the other jobs have not been started.
+            until(() -> stats().depth() == 64);
             // The waits for jobs do not use the transport's slots for long polls.
             client.queues().blocking().create(type);
             assertThat(client.within(Duration.ofSeconds(5)).queues().blocking().receive(type, Duration.ofMillis(1)))
                     .isEmpty();
+            String cancelled = remote.jobs().blocking().run(type, "{}").id();
+            remote.jobs().blocking().cancel(cancelled);
+            assertThatThrownBy(() -> jobs.blocking().waitFor(cancelled, Duration.ZERO))
+                    .isInstanceOf(JobFailedException.class);
+            assertThat(stats().depth()).isEqualTo(64);
 
             try (Worker _ = jobs.worker(type).concurrency(8).handleWithResult(Job::payload)) {
                 for (int i = 0; i < runs.size(); i++) {
