@@ -53,7 +53,7 @@ final class JobAttempt {
         this.type = type;
         this.id = id;
         this.message = message;
-        this.watch = new JobCancelWatch(caller, limits.cancelWatches, id, this::cancel);
+        this.watch = new JobCancelWatch(caller, limits.cancelWatches, type, message, this::cancel);
     }
 
     Delivery<byte[]> delivery() {

@@ -1,6 +1,7 @@
 package io.synap.client.job;
 
 import io.synap.client.error.SynapClientException;
+import io.synap.client.queue.LeasedMessage;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Value;
 import io.synap.client.work.Backoff;
@@ -19,22 +20,32 @@ final class JobCancelWatch {
     /** A server that answers so many consecutive long polls at once does not know {@code wait_ms}. */
     private static final int EARLY_REPLIES_MAX = 3;
 
+    /** After so many replies that show an end, the history no longer lags: another worker has ended the job. */
+    private static final int ENDED_REPLIES_MAX = 20;
+
     private static final System.Logger LOG = System.getLogger(JobCancelWatch.class.getName());
 
     private final Caller caller;
     private final JobCallQueue calls;
-    private final String id;
+    private final LeasedMessage<?> message;
+    private final String directRunId;
     private final Runnable onCancelled;
     private final Backoff backoff = JobCommands.newBackoff();
     private final AtomicInteger earlyReplies = new AtomicInteger();
+    private final AtomicInteger endedReplies = new AtomicInteger();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile long earlyUntilNanos;
 
-    JobCancelWatch(Caller caller, JobCallQueue calls, String id, Runnable onCancelled) {
+    /** The id of the message's run. Its header names another run if the message is a copy of a job's message. */
+    private volatile String id;
+
+    JobCancelWatch(Caller caller, JobCallQueue calls, String type, LeasedMessage<?> message, Runnable onCancelled) {
         this.caller = caller;
         this.calls = calls;
-        this.id = id;
+        this.message = message;
+        this.directRunId = JobCommands.directRunId(type, message.delivery());
+        this.id = message.delivery().headers().getOrDefault("job_id", directRunId);
         this.onCancelled = onCancelled;
     }
 
@@ -53,10 +64,16 @@ final class JobCancelWatch {
     /** Asks the server at once, without a wait. */
     CompletionStage<Void> check() {
         return caller.call(JobCommands.GET_RUN, JobCommands.id(id)).thenAccept(reply -> {
-            if (statusOf(reply) == JobStatus.CANCELLED) {
+            if (isRunOfMessage(reply) && statusOf(reply) == JobStatus.CANCELLED) {
                 onCancelled.run();
             }
         });
+    }
+
+    private boolean isRunOfMessage(Value run) {
+        String messageId = Long.toString(message.delivery().messageId());
+        return run.get("queue").text().equals(message.delivery().queue())
+                && run.get("message_id").textIfAny().orElse(messageId).equals(messageId);
     }
 
     private static JobStatus statusOf(Value reply) {
@@ -64,7 +81,7 @@ final class JobCancelWatch {
     }
 
     private void send() {
-        if (stopped.isDone()) {
+        if (stopped.isDone() || !message.isHeld()) {
             return;
         }
         CompletableFuture<Value> call = calls.submit(this::longPoll);
@@ -86,11 +103,16 @@ final class JobCancelWatch {
 
     private void onReply(Value reply) {
         JobStatus status = statusOf(reply);
-        if (status == JobStatus.CANCELLED) {
+        if (!isRunOfMessage(reply)) {
+            id = directRunId;
+            sendAfter(backoff.next());
+        } else if (status == JobStatus.CANCELLED) {
             onCancelled.run();
         } else if (status.hasEnded()) {
             // The history can lag behind a redrive, so the job may still be cancelled.
-            sendAfter(backoff.next());
+            if (endedReplies.incrementAndGet() < ENDED_REPLIES_MAX) {
+                sendAfter(backoff.next());
+            }
         } else if (earlyUntilNanos - System.nanoTime() <= 0) {
             earlyReplies.set(0);
             backoff.reset();

@@ -5,6 +5,7 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
+import io.synap.client.queue.Delivery;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
@@ -48,6 +49,11 @@ final class JobCommands {
 
     static Arguments id(String id) {
         return Arguments.none().text("id", id);
+    }
+
+    /** Returns the id under which the history lists a message that was published directly to a type's queue. */
+    static String directRunId(String type, Delivery<?> delivery) {
+        return type + ":message:" + delivery.messageId();
     }
 
     static Arguments type(String type) {

@@ -171,9 +171,7 @@ public final class JobWorkerSetup<P, R> {
         return queueWorker.handleLeased(leased -> {
             Value message = parse(leased);
             // A message that was published directly to the queue can lack any field.
-            String id = message.get("id")
-                    .textIfAny()
-                    .orElseGet(() -> type + ":message:" + leased.delivery().messageId());
+            String id = message.get("id").textIfAny().orElseGet(() -> JobCommands.directRunId(type, leased.delivery()));
             P payload = JobJson.decode(
                     payloads,
                     message.members().getOrDefault("payload", EMPTY_PAYLOAD),

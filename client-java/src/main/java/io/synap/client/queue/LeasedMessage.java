@@ -41,6 +41,11 @@ public final class LeasedMessage<T> {
         return tracker.receipt(item);
     }
 
+    /** Whether the worker still holds the message, and has neither released nor settled it. */
+    public boolean isHeld() {
+        return !tracker.isFinished(item);
+    }
+
     /** Sets the call that acknowledges the message if the handler succeeds. */
     public void acknowledgeWith(Acknowledgement acknowledgement) {
         item.acknowledgement = acknowledgement;

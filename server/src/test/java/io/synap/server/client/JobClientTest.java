@@ -22,6 +22,7 @@ import io.synap.client.job.RunOptions;
 import io.synap.client.job.Schedule;
 import io.synap.client.job.ScheduleSettings;
 import io.synap.client.job.ScheduleTick;
+import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.work.PostponeException;
 import io.synap.client.work.Worker;
@@ -206,6 +207,38 @@ final class JobClientTest {
             assertThat(worker.figures().failed()).isZero();
         }
         assertThat(reported).isEmpty();
+    }
+
+    @Test
+    void copyOfACancelledJobIsCancelledOnlyByItsOwnId() {
+        Jobs<String, String> jobs = declared(remote);
+        String original = jobs.blocking().run(type, "{}").id();
+        jobs.blocking().cancel(original);
+        PublishOptions header = PublishOptions.none().header("job_id", original);
+        remote.queues().blocking().publish(Jobs.queueOf(type), "{\"id\":\"" + original + "\"}", header);
+        CompletableFuture<Boolean> reportedOnce = new CompletableFuture<>();
+        CompletableFuture<String> stage = new CompletableFuture<>();
+        AtomicInteger lookups = new AtomicInteger();
+        ClientOptions options = new ClientOptions().endpoint("127.0.0.1:" + server.port());
+        options.observer(command -> {
+            lookups.addAndGet(command.name().equals("jobs.get_run") ? 1 : 0);
+            return failure -> {};
+        });
+        try (SynapClient client = SynapClient.connect(options);
+                Worker _ = client.jobs().worker(type).handleAsyncWithResult(job -> {
+                    // The report makes the history list the copy.
+                    job.report(1);
+                    reportedOnce.complete(true);
+                    return stage;
+                })) {
+            reportedOnce.join();
+            until(() -> lookups.get() >= 2 || stage.isDone());
+            assertThat(stage).isNotDone();
+
+            jobs.blocking().cancel(type + ":message:2");
+
+            until(stage::isCancelled);
+        }
     }
 
     @Test
