@@ -27,7 +27,7 @@ RATE_MAX = 100
 """Deliveries per second."""
 RATE_SHARE_MIN = 0.9
 JOBS = 10_000
-"""With fewer jobs, the failovers weigh more, so only the rate outside them is checked."""
+"""With fewer jobs or with migrations, the outages weigh more, so only the rate outside them is checked."""
 LEASE_MILLIS = 2000
 """A delivery that a leader kill loses stays in flight until its lease ends."""
 CANCEL_SECONDS_MAX = 1.0
@@ -114,7 +114,8 @@ class Trial:
         self.leader = self.members[-1]
         self.queue = ""
         self.started = 0
-        self.failovers: list[tuple[float, float]] = []
+        self.outages: list[tuple[float, float]] = []
+        """The periods of the failovers and migrations."""
         self.cancel_seconds: dict[str, float] = {}
         self.faults: list[str] = []
 
@@ -183,7 +184,7 @@ class Trial:
         killed = time.monotonic()
         leader.kill()
         self.leader = await await_leader([member for member in self.members if member is not leader])
-        self.failovers.append((killed, time.monotonic()))
+        self.outages.append((killed, time.monotonic()))
         print(f"killed {leader.name} at job {self.timeline.finished}: {time.monotonic() - killed:.1f} s", flush=True)
         leader.start()
 
@@ -193,6 +194,7 @@ class Trial:
         await await_leader(self.members)
         began = time.monotonic()
         await self.mover.move(self.queue)
+        self.outages.append((began, time.monotonic()))
         print(f"moved the queue at job {self.timeline.finished}: {time.monotonic() - began:.1f} s", flush=True)
 
     async def cancel_handlers(self) -> None:
@@ -246,10 +248,10 @@ class Trial:
             proven <= RATE_MAX,
             f"the busiest second has provably {proven} deliveries ({timeline.starts_max()} handlers began in one)",
         )
-        overall, steady = timeline.rate(RATE_MAX, []), timeline.rate(RATE_MAX, self.failovers)
+        overall, steady = timeline.rate(RATE_MAX, []), timeline.rate(RATE_MAX, self.outages)
         self.check(
-            (overall if self.jobs >= JOBS else steady) >= RATE_SHARE_MIN * RATE_MAX,
-            f"{overall:.1f} jobs a second overall, and {steady:.1f} outside the failovers",
+            (overall if self.jobs >= JOBS and not self.mover else steady) >= RATE_SHARE_MIN * RATE_MAX,
+            f"{overall:.1f} jobs a second overall, and {steady:.1f} outside the failovers and migrations",
         )
         print(f"       the longest times without a start: {', '.join(f'{s:.1f} s' for s in timeline.pauses()[:4])}")
         for name, seconds in self.cancel_seconds.items():
