@@ -83,11 +83,13 @@ final class JobReportCommand {
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
+    private final JobRunTracker runTracker;
 
-    JobReportCommand(LogProjectStore store, JobStore jobStore, JobRunHistory runs) {
+    JobReportCommand(LogProjectStore store, JobStore jobStore, JobRunHistory runs, JobRunTracker runTracker) {
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
+        this.runTracker = runTracker;
     }
 
     void register(ExtensionHandler.Registry handlers, JobGroupCommit groupCommit) {
@@ -168,10 +170,15 @@ final class JobReportCommand {
         try {
             message = extendLease(report);
         } catch (SynapClientException e) {
-            return ExtensionReply.of(findCompletedBy(contents, report)
-                    .filter(_ -> e.is(ErrorCode.MESSAGE_NOT_FOUND))
-                    .orElseThrow(() -> e)
-                    .json());
+            if (!e.is(ErrorCode.MESSAGE_NOT_FOUND)) {
+                throw e;
+            }
+            if (contents.findOpenRun(report.type().id(), report.messageId()).isPresent()) {
+                // An earlier request may have been interrupted after its acknowledgement.
+                runTracker.synchronize(contents, report.type());
+            }
+            JobRun completed = findCompletedBy(contents, report).orElseThrow(() -> e);
+            return ExtensionReply.of(completed.json());
         }
         JobRun run = saveProgress(contents, report, message);
         var _ = Caller.await(store.client().command("queue.ack", receiptArguments(report)));

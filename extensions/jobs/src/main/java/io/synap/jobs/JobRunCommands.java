@@ -10,6 +10,7 @@ import static io.synap.jobs.descriptor.JobRunDescriptors.WAIT_MS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.StoredMessage;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.extension.command.AsyncCall;
@@ -30,6 +31,7 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -61,6 +63,7 @@ final class JobRunCommands {
     private final JobRunTracker runTracker;
     private final JobWaiters waiters;
     private final JobDispatcher dispatcher;
+    private final BooleanSupplier isWritable;
 
     JobRunCommands(
             LogProjectStore store,
@@ -68,13 +71,15 @@ final class JobRunCommands {
             JobRunHistory runs,
             JobRunTracker runTracker,
             JobWaiters waiters,
-            JobDispatcher dispatcher) {
+            JobDispatcher dispatcher,
+            BooleanSupplier isWritable) {
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
         this.runTracker = runTracker;
         this.waiters = waiters;
         this.dispatcher = dispatcher;
+        this.isWritable = isWritable;
     }
 
     void register(ExtensionHandler.Registry handlers, JobGroupCommit groupCommit) {
@@ -125,9 +130,10 @@ final class JobRunCommands {
         ExtensionRequest request = call.request();
         MaintenanceJobs.validatePayload(type, payload);
         boolean waits = waits(request);
+        int heldBytes = waits ? checkJsonSize(request, PAYLOAD, PAYLOAD_BYTES_MAX) : 0;
         if (waits) {
             type.requirePermission(request.caller(), Permission.READ);
-            waiters.ensureCapacity();
+            waiters.ensureCapacity(heldBytes);
         }
         String id = request.has(KEY) ? type.id() + ":" + idempotencyKey(request) : "job-" + UUID.randomUUID();
         UnpublishedJob.Cause cause = causeOf(request, schedule);
@@ -138,17 +144,17 @@ final class JobRunCommands {
         }
         Optional<JobRun> existingRun = batch.contents().find(JobRun.class, id);
         if (existingRun.isEmpty()) {
-            Consumer<JobRun> onPublished =
-                    waits ? run -> waiters.add(call, 0, run) : run -> call.complete(ExtensionReply.of(run.json()));
+            Consumer<JobRun> onPublished = waits
+                    ? run -> waiters.add(call, 0, run, heldBytes)
+                    : run -> call.complete(ExtensionReply.of(run.json()));
             return batch.add(
                     type,
                     new JobBatch.Start(call, UnpublishedJob.of(id, type.id(), payload, cause, now, due), onPublished));
         }
         if (waits) {
-            answerWhenEnded(batch.contents(), call, existingRun.get());
-        } else {
-            call.complete(ExtensionReply.of(200, restrictToCaller(request, existingRun.get())));
+            return answerWhenEnded(batch, call, existingRun.get(), heldBytes);
         }
+        call.complete(ExtensionReply.of(200, restrictToCaller(request, existingRun.get())));
         return true;
     }
 
@@ -197,38 +203,68 @@ final class JobRunCommands {
                 .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
     }
 
-    private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
+    private ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
         JobRun run = findVisible(contents, request, Permission.READ);
+        if (run.isOpen() && run.state().messageId() == 0 && isWritable.getAsBoolean()) {
+            // The server has stopped before it stored the message id, and has not polled the queue since.
+            run = synchronize(contents, run);
+        }
         return ExtensionReply.of(run.json(contents.readResult(run.id())));
+    }
+
+    /** Polls the run's queue, and returns the run's current state. */
+    private JobRun synchronize(JobStore.Contents contents, JobRun run) {
+        runTracker.synchronize(contents, JobTypeRegistry.find(contents, run.type()));
+        return contents.find(JobRun.class, run.id()).orElse(run);
+    }
+
+    /** Whether a dead run's dead letter has left, for example by a redrive, since the last poll of its queue. */
+    private boolean hasLostDeadLetter(JobStore.Contents contents, JobRun run) {
+        if (!run.is(JobRun.DEAD) || run.state().messageId() == 0) {
+            return false;
+        }
+        JobType type = JobTypeRegistry.find(contents, run.type());
+        return runs.stats(type)
+                .flatMap(_ -> runs.peek(type, run.state().messageId()))
+                .filter(detail -> detail.message().state() == StoredMessage.State.DEAD)
+                .isEmpty();
     }
 
     /** Begins a wait. See {@link JobGroupCommit.Action}. */
     private boolean await(JobBatch batch, AsyncCall call) {
-        if (batch.changes(call.request().text(ID))) {
-            return false;
-        }
-        answerWhenEnded(batch.contents(), call, findVisible(batch.contents(), call.request(), Permission.READ));
-        return true;
+        ExtensionRequest request = call.request();
+        return !batch.changes(request.text(ID))
+                && answerWhenEnded(batch, call, findVisible(batch.contents(), request, Permission.READ), 0);
     }
 
-    private void answerWhenEnded(JobStore.Contents contents, AsyncCall call, JobRun run) {
+    /** Returns false if the batch must be committed first. */
+    private boolean answerWhenEnded(JobBatch batch, AsyncCall call, JobRun cached, int heldBytes) {
+        JobStore.Contents contents = batch.contents();
+        boolean isOutdated = isWritable.getAsBoolean() && hasLostDeadLetter(contents, cached);
+        if (isOutdated && !batch.isEmpty()) {
+            return false;
+        }
+        JobRun run = isOutdated ? synchronize(contents, cached) : cached;
         if (run.isOpen()) {
-            waiters.ensureCapacity();
-            waiters.add(call, 200, run);
+            waiters.ensureCapacity(heldBytes);
+            waiters.add(call, 200, run, heldBytes);
         } else {
             call.complete(ExtensionReply.of(200, run.json(contents.readResult(run.id()))));
         }
+        return true;
     }
 
     private ExtensionReply cancel(JobStore.Contents contents, ExtensionRequest request) {
         JobRun run = findVisible(contents, request, Permission.WRITE);
         JobType type = JobTypeRegistry.find(contents, run.type());
         type.requirePermission(request.caller(), Permission.WRITE);
+        if (hasLostDeadLetter(contents, run)) {
+            run = synchronize(contents, run);
+        }
         Optional<JobRun> current = run.isOpen() ? tryCancel(contents, type, run) : Optional.of(run);
         if (current.isEmpty()) {
             // The job has just ended, or the history does not have its message id yet.
-            runTracker.synchronize(contents, type);
-            JobRun polled = findVisible(contents, request, Permission.WRITE);
+            JobRun polled = synchronize(contents, run);
             current = polled.isOpen() ? tryCancel(contents, type, polled) : Optional.of(polled);
         }
         return ExtensionReply.of(restrictToCaller(

@@ -51,6 +51,7 @@ final class JobRunHistory {
     /** Each reply has a whole payload. */
     private static final int PEEKS_IN_FLIGHT_MAX = 16;
 
+    private static final List<String> EVENTS_WITHOUT_FAILURE = List.of("postponed", "released", "subscription_ended");
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
 
@@ -269,10 +270,14 @@ final class JobRunHistory {
      * attempt.
      */
     private String lastFailureReason(JobType type, StoredMessage message) {
-        String event = peek(type, message.messageId())
-                .filter(detail -> !detail.history().isEmpty())
-                .map(detail -> detail.history().getLast().what())
-                .orElse("nacked");
+        List<String> events = peek(type, message.messageId()).stream()
+                .flatMap(detail -> detail.history().stream())
+                .map(entry -> entry.what())
+                .toList();
+        String event = events.reversed().stream()
+                .filter(each -> !EVENTS_WITHOUT_FAILURE.contains(each))
+                .findFirst()
+                .orElse(events.isEmpty() ? "nacked" : events.getLast());
         return switch (event) {
             case "lease_expired" -> "the worker has not answered before its lease ended";
             case "nacked", "rejected" ->

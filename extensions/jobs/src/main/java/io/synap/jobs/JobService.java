@@ -63,6 +63,7 @@ public final class JobService implements ExtensionService {
     private final AtomicBoolean isWaitLoopIdle = new AtomicBoolean(true);
 
     private volatile boolean started;
+    private volatile boolean closed;
 
     /** Registers the command handlers without starting background work. */
     public JobService(
@@ -74,7 +75,7 @@ public final class JobService implements ExtensionService {
             Dependencies dependencies,
             ExtensionHandler.Registry handlers) {
         this.counters = counters;
-        waiters = new JobWaiters(store.clock(), this::onWait);
+        waiters = new JobWaiters(store.clock(), store.settings().heapBytesMax() / 8, this::onWait);
         jobStore = new JobStore(store.client(), waiters);
         runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
@@ -90,9 +91,10 @@ public final class JobService implements ExtensionService {
         schedulerLoop = new PollingLoop("scheduler", scheduler::publishDue);
         groupCommit = new JobGroupCommit(jobStore, settings, contents -> new JobBatch(contents, runs));
         ExtensionHandler.Registry ordered = groupCommit.inOrder(handlers);
-        JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs, runTracker, waiters, dispatcher);
+        JobRunCommands runCommands =
+                new JobRunCommands(store, jobStore, runs, runTracker, waiters, dispatcher, () -> started);
         runCommands.register(ordered, groupCommit);
-        new JobReportCommand(store, jobStore, runs).register(ordered, groupCommit);
+        new JobReportCommand(store, jobStore, runs, runTracker).register(ordered, groupCommit);
         new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(ordered);
         new JobScheduleCommands(store, jobStore, scheduler, runCommands, dependencies.features(), schedulerLoop::wake)
                 .register(ordered, groupCommit);
@@ -128,6 +130,7 @@ public final class JobService implements ExtensionService {
 
     @Override
     public void close() {
+        closed = true;
         groupCommit.close();
         waitLoop.stop();
     }
@@ -145,6 +148,11 @@ public final class JobService implements ExtensionService {
         if (isWaitLoopIdle.getAndSet(false)) {
             waitLoop.start();
             waitLoop.wake();
+        }
+        if (closed) {
+            // The request was queued before the service closed.
+            waitLoop.stop();
+            waiters.endAll();
         }
     }
 
@@ -166,7 +174,7 @@ public final class JobService implements ExtensionService {
         } else {
             refreshOrEndWaits();
         }
-        return Math.max(AWAITED_PAUSE_MILLIS, (System.nanoTime() - start) / 1_000_000);
+        return Math.max(AWAITED_PAUSE_MILLIS, PAUSE_FACTOR * (System.nanoTime() - start) / 1_000_000);
     }
 
     private void refreshOrEndWaits() {
@@ -181,6 +189,8 @@ public final class JobService implements ExtensionService {
     /** Reads the queue's counters without the store's lock, so that the check delays no request. */
     private boolean hasUnrecordedEnd(String type) {
         return jobStore.callWithoutRefresh(contents -> contents.find(JobType.class, type))
+                // The server records the completions of its own jobs, whose acknowledgements follow.
+                .filter(found -> !found.runsInServer())
                 .flatMap(runs::stats)
                 .filter(stats -> jobStore.callWithoutRefresh(
                         contents -> JobRunTracker.hasUnrecordedEnd(contents, type, stats.counts())))

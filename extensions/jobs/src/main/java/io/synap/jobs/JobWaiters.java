@@ -26,10 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class JobWaiters implements JobStore.RunListener {
     private static final int WAITERS_MAX = 10_000;
 
+    /** @param status the HTTP status of the reply */
+    private record Waiter(int status, int payloadBytes) {}
+
     /** The waiters of one run, with its latest state. Guarded by the outer object. */
     private static final class AwaitedRun {
-        /** The HTTP status of each reply. */
-        final Map<AsyncCall, Integer> statusByCall = new LinkedHashMap<>();
+        final Map<AsyncCall, Waiter> waiters = new LinkedHashMap<>();
 
         JobRun run;
 
@@ -39,23 +41,28 @@ final class JobWaiters implements JobStore.RunListener {
     }
 
     private final InstantSource clock;
+    private final long payloadBytesMax;
     private final Runnable onWait;
 
     // Guarded by this.
     private final Map<String, AwaitedRun> awaitedRuns = new HashMap<>();
     private int waiterCount;
+    private long payloadBytes;
 
-    /** @param onWait called for each wait that begins */
-    JobWaiters(InstantSource clock, Runnable onWait) {
+    /**
+     * @param payloadBytesMax the limit on the payloads of waiting starts, which stay on the heap until their replies
+     * @param onWait called for each wait that begins
+     */
+    JobWaiters(InstantSource clock, long payloadBytesMax, Runnable onWait) {
         this.clock = clock;
+        this.payloadBytesMax = payloadBytesMax;
         this.onWait = onWait;
     }
 
-    /** @throws SynapException TOO_MANY_REQUESTS. A batch can exceed the limit by its size. */
-    synchronized void ensureCapacity() {
-        if (waiterCount >= WAITERS_MAX) {
-            throw new SynapException(
-                    ErrorCode.TOO_MANY_REQUESTS, WAITERS_MAX + " requests wait for jobs already; retry later");
+    /** @throws SynapException TOO_MANY_REQUESTS. A batch can exceed the limits by its size. */
+    synchronized void ensureCapacity(int addedPayloadBytes) {
+        if (waiterCount >= WAITERS_MAX || (addedPayloadBytes > 0 && payloadBytes >= payloadBytesMax)) {
+            throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many requests wait for jobs; retry later");
         }
     }
 
@@ -64,14 +71,13 @@ final class JobWaiters implements JobStore.RunListener {
      *
      * @param status the HTTP status, or 0 for the command's default
      */
-    void add(AsyncCall call, int status, JobRun run) {
+    void add(AsyncCall call, int status, JobRun run, int addedPayloadBytes) {
         String id = run.id();
         synchronized (this) {
-            awaitedRuns
-                    .computeIfAbsent(id, _ -> new AwaitedRun(run))
-                    .statusByCall
-                    .put(call, status);
+            AwaitedRun awaited = awaitedRuns.computeIfAbsent(id, _ -> new AwaitedRun(run));
+            awaited.waiters.put(call, new Waiter(status, addedPayloadBytes));
             waiterCount++;
+            payloadBytes += addedPayloadBytes;
         }
         var _ = call.beginWait().thenRun(() -> endWait(call, status, id));
         onWait.run();
@@ -81,16 +87,22 @@ final class JobWaiters implements JobStore.RunListener {
         JobRun run;
         synchronized (this) {
             AwaitedRun awaited = awaitedRuns.get(id);
-            if (awaited == null || awaited.statusByCall.remove(call) == null) {
+            Waiter waiter = awaited == null ? null : awaited.waiters.remove(call);
+            if (awaited == null || waiter == null) {
                 return;
             }
-            waiterCount--;
-            if (awaited.statusByCall.isEmpty()) {
+            release(waiter);
+            if (awaited.waiters.isEmpty()) {
                 awaitedRuns.remove(id);
             }
             run = awaited.run;
         }
         call.complete(ExtensionReply.of(status, run.json()));
+    }
+
+    private synchronized void release(Waiter waiter) {
+        waiterCount--;
+        payloadBytes -= waiter.payloadBytes();
     }
 
     /** The types of the runs that have waiters. */
@@ -105,6 +117,7 @@ final class JobWaiters implements JobStore.RunListener {
             all = List.copyOf(awaitedRuns.values());
             awaitedRuns.clear();
             waiterCount = 0;
+            payloadBytes = 0;
         }
         all.forEach(awaited -> answer(awaited, Optional::empty));
     }
@@ -134,7 +147,7 @@ final class JobWaiters implements JobStore.RunListener {
             return null;
         }
         awaitedRuns.remove(run.id());
-        waiterCount -= awaited.statusByCall.size();
+        awaited.waiters.values().forEach(this::release);
         return awaited;
     }
 
@@ -143,9 +156,9 @@ final class JobWaiters implements JobStore.RunListener {
         try {
             json = awaited.run.json(result.get());
         } catch (SynapException | SynapClientException e) {
-            awaited.statusByCall.keySet().forEach(call -> call.fail(e));
+            awaited.waiters.keySet().forEach(call -> call.fail(e));
             return;
         }
-        awaited.statusByCall.forEach((call, status) -> call.complete(ExtensionReply.of(status, json)));
+        awaited.waiters.forEach((call, waiter) -> call.complete(ExtensionReply.of(waiter.status(), json)));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.queue.PurgeScope;
+import io.synap.client.wire.Arguments;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ReplicationRole;
@@ -143,6 +144,25 @@ public class LogsBudgetTest {
                             () -> server.post(JOBS + "/schedules", "{\"id\":\"" + LogServerFixture.newId() + rest))))
                     .contains("logs.stored_bytes_max");
             server.post(JOBS + "/busy/run", LARGE_JOB).ok();
+        }
+    }
+
+    @Test
+    void waitingStartsAreLimitedByTheSizeOfTheirPayloads() {
+        try (LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb")) {
+            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
+            String run = "/" + jobs.type + "/run";
+            Arguments start = Arguments.none().text("type", jobs.type).integer("wait_ms", 60_000);
+            start.text("payload", "x".repeat(250_000));
+            for (int i = 0; i < 5; i++) {
+                var _ = server.client().command("jobs.run", start);
+            }
+            Eventually.until(() -> jobs.queues.length(jobs.name) == 5);
+
+            assertThat(jobs.post(run, "{'payload':1,'wait_ms':1}").code()).isEqualTo("TOO_MANY_REQUESTS");
+            jobs.post(run, "{'payload':1}").ok();
+            jobs.queues.purge(jobs.name, PurgeScope.ALL);
+            Eventually.until(() -> jobs.post(run, "{'payload':1,'wait_ms':1}").status() == 202);
         }
     }
 

@@ -18,6 +18,7 @@ import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.MockHttpServer;
 import io.synap.server.testkit.TestHttpClient;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -330,6 +331,32 @@ class JobResultsTest {
         } finally {
             service().start();
         }
+    }
+
+    @Test
+    void redrivenJobCanBeAwaitedAndCancelledAtOnce() throws InterruptedException {
+        List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"));
+        ids.forEach(_ -> jobs.queues.reject(jobs.receive(), "no route"));
+        ids.forEach(id -> jobs.await(id, "dead"));
+
+        jobs.queues.deadLetters().redrive(jobs.name, List.of(1L));
+        assertThat(jobs.get("/runs/" + ids.getFirst() + "?wait_ms=1").toString())
+                .contains("waiting");
+        jobs.queues.deadLetters().redrive(jobs.name, List.of(2L));
+        assertThat(jobs.post("/runs/" + ids.getLast() + "/cancel", "").text()).contains("cancelled");
+    }
+
+    @Test
+    void postponementKeepsTheErrorOfTheFailedAttempt() {
+        String id = jobs.run("{}");
+        jobs.queues.nack(jobs.receive(), Nack.now().because("no route"));
+        jobs.queues.nack(jobs.receive(), Nack.postponed(Duration.ofHours(1)));
+
+        Eventually.untilAskingRarely(() -> {
+            JsonNode run = jobs.get("/runs/" + id);
+            return run.toString().contains("failed") && run.path("attempts").asInt() == 2;
+        });
+        assertThat(jobs.get("/runs/" + id).path("last_error").asText()).isEqualTo("no route");
     }
 
     @Test
