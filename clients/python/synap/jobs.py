@@ -225,14 +225,19 @@ class Jobs:
             wait = min(left, WAIT_SECONDS_MAX)
             call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
             try:
-                run = call("jobs.run" if start else "jobs.get_run", **(start or {"id": id}), wait_ms=millis(wait))
+                command, named = ("jobs.run", start) if start else ("jobs.get_run", {"id": id})
+                run, ignored = call.without_warning(command, **named, wait_ms=millis(wait))
             except (IndeterminateError, UnavailableError) as error:
                 if error.code == "CLIENT_CLOSED":
                     raise
                 failure = error
             else:
                 if run.get("status") == "completed":
-                    return record(JobRun, run)
+                    # Without a wait, the reply to the start of an existing job lacks the result.
+                    if not start or not (ignored or time.monotonic() >= sent + wait):
+                        return record(JobRun, run)
+                    start = None
+                    continue
                 if run.get("status") in ("dead", "cancelled", "unknown"):
                     raise JobFailedError(record(JobRun, run))
                 start = failure = None
