@@ -10,6 +10,8 @@ export interface CommandOptions extends CallOptions {
   replicasTimeoutMs?: number;
   /** The W3C trace context of the call. */
   traceparent?: string;
+  /** Receives the arguments that the server does not know. Default: log a warning. */
+  onIgnored?: (names: string[]) => void;
 }
 
 export interface Envelope {
@@ -19,7 +21,7 @@ export interface Envelope {
 }
 
 /** The bytes reserved for the request id and the session fields. */
-const ENVELOPE_BYTES = 160;
+const ENVELOPE_BYTES = 180;
 const DEPTH_MAX = 64;
 const NUMBER_CHARS_MAX = 400;
 const NAME_CHARS_MAX = 65_535;

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
  * Confined to its shard's lock.
  *
- * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
- * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
+ * <p>Each priority has an intrusive linked list, which is in the order of both the ids and the times at which its messages
+ * became ready. A message is linked at either end if it fits there. All others, and messages requeued at the tail, go to
+ * a separate out-of-order index.
  * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
  * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
- * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
- * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
- * number.
+ * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message are its
+ * {@link ReadyMessageLinks}. After a requeue at the tail, they hold the id that the message follows and its requeue
+ * number. In any other out-of-order message, the first holds the time at which it became ready.
  */
 final class ReadyMessages {
     static final int PRIORITIES = 10;
@@ -47,6 +48,9 @@ final class ReadyMessages {
      * and position, and minor is the requeue number.
      */
     private OrderedIndex outOfOrder;
+    /** The messages that are in no list, keyed by ({@link QueueMessageBlock#readyMillis}, message id). */
+    private OrderedIndex byReadyTime;
+
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
     private OrderedIndex requeuedAtTail;
 
@@ -62,6 +66,7 @@ final class ReadyMessages {
         this.byteCounter = byteCounter;
         this.messages = messages;
         this.outOfOrder = memory.emptyIndex;
+        this.byReadyTime = memory.emptyIndex;
         this.requeuedAtTail = memory.emptyIndex;
     }
 
@@ -96,25 +101,19 @@ final class ReadyMessages {
         return oldest;
     }
 
-    /** When the oldest message was published; 0 if there is none. It unpacks nothing, so metrics may call it. */
-    long oldestPublishedMillis() {
-        long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
-        long oldestId = oldest == 0 ? Long.MAX_VALUE : QueueMessageBlock.id(oldest);
-        long millis = oldest == 0 ? 0 : QueueMessageBlock.publishedMillis(oldest);
+    /** The earliest time at which a message became ready; 0 without one. It unpacks nothing, so metrics may call it. */
+    long oldestReadyMillis() {
+        long millis = byReadyTime.firstMajor();
         for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
-            int priority = Integer.numberOfTrailingZeros(bits);
-            Level level = level(priority);
-            long message = firstUnpacked(priority, level);
-            if (message != 0 && QueueMessageBlock.id(message) < oldestId) {
-                oldestId = QueueMessageBlock.id(message);
-                millis = QueueMessageBlock.publishedMillis(message);
+            Level level = level(Integer.numberOfTrailingZeros(bits));
+            if (level.head != 0) {
+                millis = Math.min(millis, QueueMessageBlock.readyMillis(level.head));
             }
-            if (level.packed != null && level.packed.firstId() < oldestId) {
-                oldestId = level.packed.firstId();
-                millis = level.packed.firstPublishedMillis();
+            if (level.packed != null) {
+                millis = Math.min(millis, level.packed.firstPublishedMillis());
             }
         }
-        return millis;
+        return size == 0 ? 0 : millis;
     }
 
     private long firstOfPriority(int priority) {
@@ -123,11 +122,6 @@ final class ReadyMessages {
         if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
             placeUnpacked(packed.takeFirst(), packed, level);
         }
-        return firstUnpacked(priority, level);
-    }
-
-    /** The first message of a priority that has a block; 0 if there is none. */
-    private long firstUnpacked(int priority, Level level) {
         long head = level.head;
         if (level.outOfOrderCount == 0) {
             return head;
@@ -142,10 +136,11 @@ final class ReadyMessages {
                 : messages.get(indexItem.payload);
     }
 
-    void add(long message) {
+    /** Adds a message that became ready at this time. */
+    void add(long message, long readyMillis) {
         int priority = QueueMessageBlock.priority(message);
         Level level = getOrCreateLevel(priority);
-        place(message, level);
+        place(message, readyMillis, level);
         countAdded(priority, level);
     }
 
@@ -191,7 +186,7 @@ final class ReadyMessages {
     /** The content of the message's index page stays the same, so open snapshots need no copy of it. */
     private void placeUnpacked(long message, PackedMessageList source, Level level) {
         messages.updateAddress(QueueMessageBlock.id(message), message);
-        place(message, level);
+        place(message, QueueMessageBlock.publishedMillis(message), level);
         if (source.isEmpty()) {
             level.packed = null;
         }
@@ -241,28 +236,43 @@ final class ReadyMessages {
     }
 
     /** Puts a message into the list or the out-of-order index. */
-    private void place(long message, Level level) {
+    private void place(long message, long readyMillis, Level level) {
         long id = QueueMessageBlock.id(message);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
             requeuedAtTail = memory.ownIndex(requeuedAtTail);
             byteCounter.insert(requeuedAtTail, id, 0, 0);
             byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
             addOutOfOrder(message, level);
-        } else if (level.head == 0) {
-            link(0, message, 0, level);
-        } else if (id > QueueMessageBlock.id(level.tail)) {
-            link(level.tail, message, 0, level);
-        } else if (id < QueueMessageBlock.id(level.head)) {
-            link(0, message, level.head, level);
-        } else {
+        } else if (!tryLink(message, id, readyMillis, level)) {
+            QueueMessageBlock.setFirstStateWord(message, readyMillis);
             addOutOfOrder(message, level);
         }
+    }
+
+    /** Links a message at an end of the list; false if it fits at neither. */
+    private static boolean tryLink(long message, long id, long readyMillis, Level level) {
+        long lateness = readyMillis - QueueMessageBlock.publishedMillis(message);
+        if (lateness < 0 || lateness > ReadyMessageLinks.LATENESS_MILLIS_MAX) {
+            return false;
+        }
+        if (level.head == 0
+                || (id > QueueMessageBlock.id(level.tail)
+                        && readyMillis >= QueueMessageBlock.readyMillis(level.tail))) {
+            link(level.tail, message, 0, lateness, level);
+        } else if (id < QueueMessageBlock.id(level.head) && readyMillis <= QueueMessageBlock.readyMillis(level.head)) {
+            link(0, message, level.head, lateness, level);
+        } else {
+            return false;
+        }
+        return true;
     }
 
     private void addOutOfOrder(long message, Level level) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
         outOfOrder = memory.ownIndex(outOfOrder);
         outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
+        byReadyTime = memory.ownIndex(byReadyTime);
+        byReadyTime.insert(QueueMessageBlock.readyMillis(message), QueueMessageBlock.id(message), 0);
         level.outOfOrderCount++;
     }
 
@@ -272,17 +282,18 @@ final class ReadyMessages {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ true);
         QueueMessageBlock.setFirstStateWord(message, afterId);
         QueueMessageBlock.setSecondStateWord(message, requeueNumber);
-        add(message);
+        add(message, QueueMessageBlock.readyMillis(message));
     }
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
         Level level = level(priority);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
-            if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
+            if (!outOfOrder.remove(major(message), requeueNumberOf(message))
+                    || !byReadyTime.remove(QueueMessageBlock.readyMillis(message), QueueMessageBlock.id(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
+            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             level.outOfOrderCount--;
             if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL)) {
                 QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
@@ -290,8 +301,8 @@ final class ReadyMessages {
                 byteCounter.add(-QueueMemory.INDEX_ITEM_BYTES);
             }
         } else {
-            long previous = QueueMessageBlock.firstStateWord(message);
-            long next = QueueMessageBlock.secondStateWord(message);
+            long previous = ReadyMessageLinks.previous(message);
+            long next = ReadyMessageLinks.next(message);
             setNext(previous, next, level);
             setPrevious(next, previous, level);
         }
@@ -305,14 +316,15 @@ final class ReadyMessages {
     void onRelocated(long message) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             Level level = level(QueueMessageBlock.priority(message));
-            setNext(QueueMessageBlock.firstStateWord(message), message, level);
-            setPrevious(QueueMessageBlock.secondStateWord(message), message, level);
+            setNext(ReadyMessageLinks.previous(message), message, level);
+            setPrevious(ReadyMessageLinks.next(message), message, level);
         }
     }
 
     /** Frees at most this many items of each index; false if nothing is left. */
     boolean free(int limit) {
         boolean more = outOfOrder.removeFirst(limit);
+        more |= byReadyTime.removeFirst(limit);
         for (Level level : levels) {
             more |= level != null && level.packed != null && level.packed.free(limit);
         }
@@ -320,9 +332,8 @@ final class ReadyMessages {
     }
 
     /** Links a message between two neighbours; 0 stands for the end of the list. */
-    private static void link(long previous, long message, long next, Level level) {
-        QueueMessageBlock.setFirstStateWord(message, previous);
-        QueueMessageBlock.setSecondStateWord(message, next);
+    private static void link(long previous, long message, long next, long latenessMillis, Level level) {
+        ReadyMessageLinks.write(message, previous, next, latenessMillis);
         setNext(previous, message, level);
         setPrevious(next, message, level);
     }
@@ -331,7 +342,7 @@ final class ReadyMessages {
         if (previous == 0) {
             level.head = message;
         } else {
-            QueueMessageBlock.setSecondStateWord(previous, message);
+            ReadyMessageLinks.setNext(previous, message);
         }
     }
 
@@ -339,7 +350,7 @@ final class ReadyMessages {
         if (next == 0) {
             level.tail = message;
         } else {
-            QueueMessageBlock.setFirstStateWord(next, message);
+            ReadyMessageLinks.setPrevious(next, message);
         }
     }
 

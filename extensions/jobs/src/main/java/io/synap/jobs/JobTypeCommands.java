@@ -5,12 +5,17 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.IN_FLIGHT_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_PERIOD_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -37,6 +42,7 @@ final class JobTypeCommands {
     static final Duration TIMEOUT_MAX = Duration.ofMillis(JobTypeDescriptors.TIMEOUT_MS.max());
 
     private static final int CONCURRENCY_MAX = 16;
+    private static final Duration DEFAULT_RATE_PERIOD = Duration.ofSeconds(1);
     private static final int TYPES_MAX = 200;
     /** Names that a job type cannot have, because they are segments of HTTP routes. */
     private static final Set<String> RESERVED_NAMES = Set.of("runs", "schedules", "times");
@@ -93,16 +99,33 @@ final class JobTypeCommands {
             request.caller().requireQueue(Permission.READ, JobType.queue(id));
         }
         List<JobType> all = JobTypeRegistry.all(contents);
-        if (RESERVED_NAMES.contains(id)
-                || all.stream().anyMatch(type -> type.id().equals(id))) {
+        Optional<JobType> existing =
+                all.stream().filter(type -> type.id().equals(id)).findFirst();
+        if (request.flag(UPSERT)
+                && existing.isPresent()
+                && existing.get().handler().equals(handler)) {
+            return redeclare(contents, existing.get(), request);
+        }
+        if (RESERVED_NAMES.contains(id) || existing.isPresent()) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the job type name '" + id + "' is taken");
         }
         if (all.size() >= TYPES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " job types");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        ObjectNode json = toJson(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
+        JobType type = applyRequest(JobType.of(id, handler, "", secret, store.nowMillis()), request);
+        save(contents, type, request);
+        ObjectNode json = toJson(type);
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
+    }
+
+    /** Applies a declaration to an existing type. An unchanged one writes nothing, and leaves the queue as it is. */
+    private ExtensionReply redeclare(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+        JobType type = applyRequest(before, request);
+        if (!type.equals(before) || changesLimits(type, request)) {
+            save(contents, type, request);
+        }
+        return changedReply(request, type);
     }
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
@@ -111,12 +134,18 @@ final class JobTypeCommands {
             // READ is required because the new URL receives the payloads of jobs that other users have published.
             before.requirePermission(request.caller(), Permission.READ);
         }
-        JobType type = save(contents, before, request);
+        JobType type = applyRequest(before, request);
+        save(contents, type, request);
+        return changedReply(request, type);
+    }
+
+    private ExtensionReply changedReply(ExtensionRequest request, JobType type) {
         return ExtensionReply.of(
+                200,
                 JobReplyFieldFilter.restrictToCaller(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
     }
 
-    private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+    private JobType applyRequest(JobType before, ExtensionRequest request) {
         boolean isWebhook = before.handler().equals(JobType.WEBHOOK);
         if (!isWebhook && (request.has(URL) || request.has(SECRET) || request.has(CONCURRENCY))) {
             throw ExtensionRequest.invalid("url, secret and concurrency are only for the handler webhook");
@@ -137,10 +166,33 @@ final class JobTypeCommands {
             var _ = WebhookSignature.key(type.secret());
             webhooks.check(URI.create(type.url()));
         }
-        // Configure the queue first: when memory is full, creating the queue of a new type is refused.
-        runs.createOrConfigureQueue(type);
-        contents.putDurably(type);
         return type;
+    }
+
+    /** Returns these settings with the delivery limits that the request has. */
+    private static QueueSettings withLimits(QueueSettings before, ExtensionRequest request) {
+        QueueSettings settings = before;
+        if (request.has(IN_FLIGHT_MAX)) {
+            settings = settings.inFlightMax((int) request.integer(IN_FLIGHT_MAX, 0));
+        }
+        if (request.has(RATE_MAX)) {
+            settings = settings.rateMax((int) request.integer(RATE_MAX, 0));
+        }
+        if (request.has(RATE_PERIOD_MS)) {
+            settings = settings.ratePeriod(Duration.ofMillis(request.integer(RATE_PERIOD_MS, 0)));
+        }
+        return settings;
+    }
+
+    private boolean changesLimits(JobType type, ExtensionRequest request) {
+        QueueSettings before = runs.stats(type).map(QueueStats::settings).orElse(QueueSettings.none());
+        return !withLimits(before, request).equals(before);
+    }
+
+    private void save(JobStore.Contents contents, JobType type, ExtensionRequest request) {
+        // Configure the queue first: when memory is full, creating the queue of a new type is refused.
+        runs.createOrConfigureQueue(type, withLimits(QueueSettings.none(), request));
+        contents.putDurably(List.of(type));
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -178,6 +230,7 @@ final class JobTypeCommands {
 
     private ObjectNode toJson(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
+        QueueSettings settings = queue.map(QueueStats::settings).orElse(QueueSettings.none());
         return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
@@ -188,13 +241,21 @@ final class JobTypeCommands {
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())
                 .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
+                .put("in_flight_max", settings.inFlightMax().orElse(0))
+                .put("rate_max", settings.rateMax().orElse(0))
+                .put(
+                        "rate_period_ms",
+                        settings.ratePeriod().orElse(DEFAULT_RATE_PERIOD).toMillis())
                 .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
-                .put("paused", queue.flatMap(stats -> stats.settings().paused()).orElse(false))
+                .put("paused", settings.paused().orElse(false))
                 .put(
                         "waiting",
                         queue.map(stats -> stats.depth() - stats.inFlight()).orElse(0L))
                 .put("running", queue.map(QueueStats::inFlight).orElse(0L))
                 .put("completed", queue.map(stats -> stats.counts().acked()).orElse(0L))
-                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L)));
+                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L))
+                .put(
+                        "workers_connected",
+                        queue.map(QueueStats::workersConnected).orElse(0)));
     }
 }

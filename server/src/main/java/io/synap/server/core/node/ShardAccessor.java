@@ -253,6 +253,11 @@ public final class ShardAccessor {
         return node.leaderTracker() == null || node.featureLevel().allows(level);
     }
 
+    /** Whether the stored feature level has reached this one. */
+    public boolean hasFeatureLevel(int level) {
+        return node.featureLevel().allows(level);
+    }
+
     void requireOrRaiseFeatureLevel(long operation) {
         node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leaderTracker() != null);
     }
@@ -1160,6 +1165,14 @@ public final class ShardAccessor {
     public void holdReplyForShardWrites(int shard) {
         walPositions.adoptShardPosition(shard);
         walPositions.observe(shard);
+    }
+
+    /**
+     * As {@link #holdReplyForShardWrites}, for writes that have already waited for their sync. The reply then does not
+     * wait for the shard's later writes.
+     */
+    public void adoptSyncedShardWrites(int shard) {
+        walPositions.adoptShardPosition(shard);
     }
 
     /** As {@link #holdReplyForShardWrites}, for the completed writes of {@link SystemRecordService}. */

@@ -130,7 +130,7 @@ class JobsTest {
         List<Long> letters = ids.stream()
                 .map(id -> jobs.await(id, "dead").path("message_id").asLong())
                 .toList();
-        jobs.queues.deadLetters().remove(jobs.name, letters.subList(0, 1));
+        jobs.queues.deadLetters().discard(jobs.name, letters.subList(0, 1));
         Eventually.untilAskingRarely(() -> !jobs.get("/runs/" + ids.getFirst()).has("message_id"));
 
         service.stop();
@@ -273,7 +273,7 @@ class JobsTest {
                 SERVER.component(JobCounters.class),
                 outboundTransport,
                 (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false),
+                new JobService.Dependencies(Map::of, (_, _) -> false, _ -> {}),
                 (_, _) -> {});
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
