@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.SecretFile;
+import io.synap.server.core.metrics.ChartSampler;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.performance.PerformanceMetrics;
@@ -16,15 +17,19 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects the performance monitor to the metrics and to Sentry. Thread-safe. */
+/** Connects the performance monitor to the metrics and to Sentry, and samples the charts. Thread-safe. */
 final class PerformanceWiring {
     private static final Logger LOG = LoggerFactory.getLogger(PerformanceWiring.class);
+    private static final long CHART_INTERVAL_MILLIS_MAX = 5_000;
+    private static final int CHART_SAMPLES_PER_WINDOW = 12;
 
     private volatile @Nullable PerformanceMonitor monitor;
+    private volatile @Nullable ChartSampler charts;
     private volatile @Nullable SentryReporter sentry;
 
     /** @throws IOException if the Sentry DSN file is unreadable or invalid */
@@ -60,6 +65,12 @@ final class PerformanceWiring {
         monitor = started;
         telemetry.add(new PerformanceMetrics(started));
         started.start();
+        if (config.metrics().enabled()) {
+            ChartSampler sampler = new ChartSampler(telemetry, node.charts(), System::nanoTime);
+            charts = sampler;
+            long windowMillis = TimeUnit.SECONDS.toMillis(config.performance().windowSeconds());
+            sampler.start(Math.min(CHART_INTERVAL_MILLIS_MAX, windowMillis / CHART_SAMPLES_PER_WINDOW));
+        }
         return started;
     }
 
@@ -82,6 +93,11 @@ final class PerformanceWiring {
             LOG.warn("SENTRY_DSN is not of the form {}, so nothing is sent to Sentry", SentryDsn.FORM);
         }
         return dsn;
+    }
+
+    /** Called first, because a sample reads all components. */
+    void stopCharts() {
+        Optional.ofNullable(charts).ifPresent(ChartSampler::close);
     }
 
     /** Called before the engine is closed. */

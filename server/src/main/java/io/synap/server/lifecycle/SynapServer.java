@@ -613,6 +613,7 @@ public final class SynapServer {
             // A running script must finish first, because it needs its event loop and, in a cluster, the leadership.
             resp.finishScript();
         }
+        performance.stopCharts();
         extensions.close();
         if (replication != null) {
             replication.closePrimaryLinkAndRepair();

@@ -40,6 +40,7 @@ import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.Spelling.Format;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.dispatch.RequestedCharts;
 import io.synap.server.core.profile.Profiler;
 import java.util.Arrays;
 import java.util.Locale;
@@ -191,9 +192,11 @@ public final class ServerCommandDescriptors {
     public static final CommandRoute SUMMARY_ROUTE = CommandRoute.get("/metrics/summary")
             .withPrefixAlias()
             .withSummary("The main statistics of the performance monitor.")
+            .query(RequestedCharts.ARGUMENT)
             .returns(
                     STATUS,
                     PerformanceDescriptors.SUMMARY,
+                    RequestedCharts.RESULT,
                     integer("finding_count", "How many resources and operations are over their thresholds."));
 
     public static final CommandRoute COMMAND_ROUTE = CommandRoute.post("/api/v1/command")

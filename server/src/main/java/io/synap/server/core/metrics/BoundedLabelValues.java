@@ -16,7 +16,7 @@ public final class BoundedLabelValues {
     /** Longer names also share that slot, since they are too long for labels and slow to look up. */
     static final int NAME_BYTES_MAX = 256;
 
-    private static final String OTHER_LABEL = "other";
+    static final String OTHER_LABEL = "other";
 
     private final int namesMax;
     private final ConcurrentHashMap<String, Integer> slots = new ConcurrentHashMap<>();

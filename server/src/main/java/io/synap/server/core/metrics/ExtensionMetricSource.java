@@ -48,7 +48,7 @@ public final class ExtensionMetricSource implements MetricSource {
 
     /** Renders only the extension metrics, for a process that is not a server. */
     public String text() {
-        MetricFamilies families = new MetricFamilies("synap_", Map.of(), (family, cause) -> {
+        PrometheusFamilies families = new PrometheusFamilies("synap_", Map.of(), (family, cause) -> {
             throw new IllegalStateException(family, cause);
         });
         collect(families);

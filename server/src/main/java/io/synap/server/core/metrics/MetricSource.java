@@ -1,6 +1,6 @@
 package io.synap.server.core.metrics;
 
-/** A source of metrics. Called at each scrape by one thread, outside of the event loops. */
+/** A source of metrics. Called at each scrape and chart sample by one thread at a time, outside of the event loops. */
 @FunctionalInterface
 public interface MetricSource {
     void collect(MetricFamilies families);

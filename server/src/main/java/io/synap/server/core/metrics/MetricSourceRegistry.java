@@ -4,6 +4,7 @@ import io.synap.server.config.MetricsConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ public final class MetricSourceRegistry implements AutoCloseable {
     private final Path dataFolder;
     private final LoggedErrorMetrics loggedErrors = LoggedErrorMetrics.watch();
     private final List<MetricSource> sources = new CopyOnWriteArrayList<>(List.of(new LimitMetrics(), loggedErrors));
+    /** Held while the sources are called, because most of them are not thread-safe. */
+    private final Object collecting = new Object();
+
     private @Nullable PrometheusExposition exposition;
 
     /** @param dataFolder folder in the file system whose free space is reported */
@@ -40,7 +44,17 @@ public final class MetricSourceRegistry implements AutoCloseable {
      * an event loop.
      */
     public String scrape(ExpositionFormat format) {
-        return exposition().scrape(format);
+        synchronized (collecting) {
+            return exposition().scrape(format);
+        }
+    }
+
+    /** Passes each source to the action, while no scrape runs. */
+    void forEach(Consumer<MetricSource> action) {
+        synchronized (collecting) {
+            sources.forEach(action);
+            action.accept(ProcessMetrics::collectMemory);
+        }
     }
 
     @Override

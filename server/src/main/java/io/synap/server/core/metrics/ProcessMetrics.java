@@ -32,8 +32,7 @@ public final class ProcessMetrics implements MetricSource {
         this.cpu = new CpuUsage(Runtime.getRuntime().availableProcessors(), startNanos);
     }
 
-    @Override
-    public void collect(MetricFamilies families) {
+    static void collectMemory(MetricFamilies families) {
         Runtime runtime = Runtime.getRuntime();
         families.gauge("process_memory_bytes", "Memory of the process.", points -> {
             points.add(residentBytes(), "type", "resident");
@@ -42,6 +41,11 @@ public final class ProcessMetrics implements MetricSource {
             points.add(directBytes(), "type", "direct");
             points.add(PlatformDependent.maxDirectMemory(), "type", "direct_max");
         });
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        collectMemory(families);
         families.gauge("request_memory_bytes", "Heap used by in-flight requests.", points -> {
             points.add(RequestHeapBudget.GLOBAL.reservedBytes(), "type", "taken");
             points.add(RequestHeapBudget.GLOBAL.bytesMax(), "type", "max");

@@ -61,7 +61,7 @@ final class PrometheusExposition implements AutoCloseable {
     }
 
     private MetricSnapshots collect() {
-        MetricFamilies families = new MetricFamilies(config.prefix(), config.labels(), this::onFailure);
+        PrometheusFamilies families = new PrometheusFamilies(config.prefix(), config.labels(), this::onFailure);
         sources.forEach(families::collect);
         ownSources.forEach(families::collect);
         families.counter(

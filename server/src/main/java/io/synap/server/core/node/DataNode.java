@@ -22,6 +22,7 @@ import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.metrics.ChartHistory;
 import io.synap.server.core.notify.KeyspaceNotificationQueue;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import io.synap.server.core.time.NodeClock;
@@ -90,6 +91,7 @@ public final class DataNode {
 
     private final UnackedDeliveryTracker deliveries = new UnackedDeliveryTracker();
     private final ClientRegistry clients = new ClientRegistry();
+    private final ChartHistory charts = new ChartHistory(System::nanoTime);
     private final SystemRecordService records = new SystemRecordService(this);
     private final FeatureLevel featureLevel = new FeatureLevel(records);
     private final NodeHistory history = new NodeHistory(this);
@@ -415,6 +417,10 @@ public final class DataNode {
     }
 
     /** The connected clients. */
+    public ChartHistory charts() {
+        return charts;
+    }
+
     public ClientRegistry clients() {
         return clients;
     }

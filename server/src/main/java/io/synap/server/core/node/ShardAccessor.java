@@ -21,6 +21,7 @@ import io.synap.protocol.oplog.ValueType;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.metrics.ChartHistory;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import io.synap.server.core.time.NodeClock;
@@ -642,6 +643,10 @@ public final class ShardAccessor {
     /** Which shard groups serve which shards. */
     public ShardGroupTopology groups() {
         return node.groups();
+    }
+
+    public ChartHistory charts() {
+        return node.charts();
     }
 
     public NodeHistory history() {

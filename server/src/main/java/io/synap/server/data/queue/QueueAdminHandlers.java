@@ -12,6 +12,8 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -170,16 +172,24 @@ final class QueueAdminHandlers {
         if (InternalQueues.isInternal(adapter.queue.toArray())) {
             fields.put("internal", true);
         }
+        fields.putAll(charts(call, stats).fields());
         call.out().any(fields);
+    }
+
+    private RequestedCharts charts(CommandCall call, QueueStatsSnapshot stats) {
+        return RequestedCharts.of(
+                call.arguments(), adapter.queueService().access().charts(), ChartSubject.queue(stats.nameText()));
     }
 
     /** Like {@code queue.stats}, but nests the statistics in a {@code stats} object. */
     private void describe(CommandCall call) {
         adapter.readQueue(call);
         QueueStatsSnapshot stats = adapter.stats();
+        RequestedCharts charts = charts(call, stats);
         ResultEncoder out = call.out().beginObject();
         writeName(out, "name", adapter.queue);
         writeInternalFlag(out, adapter.queue);
+        charts.writeTo(out);
         out.name("settings").any(stats.settings());
         out.name("stats").any(stats.metrics(adapter.now())).endObject();
     }

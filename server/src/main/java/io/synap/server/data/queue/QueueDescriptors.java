@@ -59,6 +59,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.command.DeliveryFields;
+import io.synap.server.core.dispatch.RequestedCharts;
 
 /**
  * The descriptors of the queue commands: names, fields, permissions, Redis forms and HTTP routes. The number after a
@@ -103,7 +104,7 @@ public final class QueueDescriptors {
 
     static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
             .withSummary("Return the settings and statistics of a queue.")
-            .returns(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
+            .returns(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL), RequestedCharts.RESULT);
 
     static final CommandRoute LIST_WITH_STATS_ROUTE = CommandRoute.get("/api/v1/queues")
             .withSummary("List queues with their statistics in pages.")
@@ -261,7 +262,8 @@ public final class QueueDescriptors {
             .returns(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
-            .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL))
+            .takes(RequestedCharts.ARGUMENT)
+            .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL), RequestedCharts.RESULT)
             .redis("QSTATS", 2, KeySpec.ONE)
             .route(DESCRIBE_ROUTE)
             .route(CommandRoute.get("/api/v1/queues/{queue}/stats").superseded())

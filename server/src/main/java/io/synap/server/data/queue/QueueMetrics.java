@@ -1,6 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.queue.Queue;
+import io.synap.engine.queue.QueueCounter;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.HashSlots;
 import io.synap.server.core.metrics.BoundedLabelValues;
@@ -67,6 +68,15 @@ public final class QueueMetrics implements MetricSource {
                 "queue_memory_bytes",
                 "Memory of all queues, as counted for memory.max.",
                 points -> points.add(usedBytes()));
+        chartCounter(families, sums, "queue_published", sum -> sum.published);
+        chartCounter(families, sums, "queue_acked", sum -> sum.acked);
+        chartCounter(families, sums, "queue_dead_lettered", sum -> sum.deadLettered);
+    }
+
+    private static void chartCounter(
+            MetricFamilies families, Map<String, Totals> sums, String name, ToDoubleFunction<Totals> value) {
+        families.chartCounter(
+                name, points -> sums.forEach((label, sum) -> points.add(value.applyAsDouble(sum), "queue", label)));
     }
 
     private void forEachQueue(Consumer<QueueStatsSnapshot> action) {
@@ -120,6 +130,9 @@ public final class QueueMetrics implements MetricSource {
     /** The sums of all queues that share a label. */
     private static final class Totals {
         private final long[] readyByPriority = new long[PRIORITIES];
+        private long published;
+        private long acked;
+        private long deadLettered;
         private long delayed;
         private long leased;
         private long deadLetters;
@@ -130,6 +143,9 @@ public final class QueueMetrics implements MetricSource {
             for (int priority = 0; priority < readyByPriority.length; priority++) {
                 readyByPriority[priority] += queue.readyByPriority().get(priority);
             }
+            published += queue.counter(QueueCounter.PUBLISHED);
+            acked += queue.counter(QueueCounter.ACKED);
+            deadLettered += queue.counter(QueueCounter.DEAD_LETTERED);
             delayed += queue.count(QueueMessageState.DELAYED) + queue.count(QueueMessageState.WAITING);
             leased += queue.count(QueueMessageState.LEASED);
             deadLetters += queue.count(QueueMessageState.DEAD);

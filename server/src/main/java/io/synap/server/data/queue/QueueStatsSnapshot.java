@@ -97,6 +97,10 @@ public final class QueueStatsSnapshot {
         return settings[index(setting)];
     }
 
+    long counter(QueueCounter counter) {
+        return counters[index(counter)];
+    }
+
     public long count(QueueMessageState state) {
         return countsByState[index(state)];
     }

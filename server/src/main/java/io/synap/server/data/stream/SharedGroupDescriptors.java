@@ -37,6 +37,7 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Spelling.Format;
 import io.synap.server.core.command.DeliveryFields;
+import io.synap.server.core.dispatch.RequestedCharts;
 
 /**
  * Declares the commands, fields and routes for the consumer groups of a room (an event stream). A shared group
@@ -239,7 +240,8 @@ public final class SharedGroupDescriptors {
             .route(CommandRoute.get("/api/v1/streams/{room}/groups"));
     public static final CommandSpec DESCRIBE_GROUP = ON_GROUP.read(
                     "stream.group", "Returns the settings, the position and the statistics of a group.")
-            .returns(ROOM_GROUP)
+            .takes(RequestedCharts.ARGUMENT)
+            .returns(ROOM_GROUP, RequestedCharts.RESULT)
             .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "stream.group_create", "Creates a group, or changes its settings.")

@@ -48,6 +48,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.server.core.dispatch.RequestedCharts;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDescriptors;
 
@@ -291,12 +292,14 @@ public final class TopicDescriptors {
             .route(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
     public static final CommandSpec GROUP_STATS = SINGLE_GROUP_COMMANDS
             .read("group.stats", "Returns the members, the offsets and the lag of a group.")
+            .takes(RequestedCharts.ARGUMENT)
             .returns(
                     GROUP_ID,
                     optional(TOPIC, ROOM),
                     string("state", "The group state: Empty if it has no members, otherwise Stable."),
                     SharedGroupDescriptors.EXCLUSIVE_GROUP,
-                    SharedGroupDescriptors.LAG)
+                    SharedGroupDescriptors.LAG,
+                    RequestedCharts.RESULT)
             .route(get("/api/v1/consumer-groups/{group}"))
             .route(get("/consumer-groups/{group}/stats").compatible());
     public static final CommandSpec GROUP_LIST = GROUP_FAMILY_COMMANDS

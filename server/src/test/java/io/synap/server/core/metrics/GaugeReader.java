@@ -12,7 +12,7 @@ public final class GaugeReader {
 
     /** Returns the sum of each named gauge over its labels. Names have no prefix. */
     public static Map<String, Long> read(List<MetricSource> sources, List<String> names) {
-        MetricFamilies families = new MetricFamilies("", Map.of(), (name, failure) -> {
+        PrometheusFamilies families = new PrometheusFamilies("", Map.of(), (name, failure) -> {
             if (names.contains(name)) {
                 throw new AssertionError("the metric " + name + " has failed", failure);
             }

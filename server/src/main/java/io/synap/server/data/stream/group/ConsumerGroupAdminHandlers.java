@@ -5,12 +5,15 @@ import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -68,7 +71,7 @@ public final class ConsumerGroupAdminHandlers {
             after = slice.isEmpty() ? after : slice.getLast().name().getBytes(StandardCharsets.UTF_8);
         }
         ResultEncoder out = ListPagination.begin(call);
-        statuses.forEach(group -> group.write(out, room));
+        statuses.forEach(group -> group.write(out, room, RequestedCharts.NONE));
         ListPagination.end(out, limit, more ? statuses.getLast().name() : null);
     }
 
@@ -117,7 +120,7 @@ public final class ConsumerGroupAdminHandlers {
             create(fields);
         }
         call.created(!sharedExists);
-        writeSharedGroupStatus(call);
+        writeSharedGroupStatus(call, RequestedCharts.NONE);
     }
 
     private void configure(JsonObjectReader fields) {
@@ -155,7 +158,9 @@ public final class ConsumerGroupAdminHandlers {
         if (adapter.isExclusive()) {
             authorizedExclusiveDelegate(call).get(call, adapter.group);
         } else {
-            writeSharedGroupStatus(call);
+            ChartSubject subject = ChartSubject.sharedGroup(
+                    RoomIdentity.text(adapter.room().toArray()), BinaryNameEscaper.escape(adapter.group.toArray()));
+            writeSharedGroupStatus(call, RequestedCharts.of(call.arguments(), adapter.groupService().access().charts(), subject));
         }
     }
 
@@ -168,10 +173,10 @@ public final class ConsumerGroupAdminHandlers {
         return adapter.exclusive();
     }
 
-    private void writeSharedGroupStatus(CommandCall call) {
+    private void writeSharedGroupStatus(CommandCall call, RequestedCharts charts) {
         SharedGroupStatus status = adapter.withGroup(
                 group -> SharedGroupStatus.of(group, adapter.groupService().access()));
-        status.write(call.out(), RoomIdentity.text(adapter.room().toArray()));
+        status.write(call.out(), RoomIdentity.text(adapter.room().toArray()), charts);
     }
 
     private void delete(CommandCall call) {

@@ -4,6 +4,7 @@ import io.synap.engine.stream.ConsumerGroupCounters;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.server.core.dispatch.RequestedCharts;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -72,7 +73,7 @@ record SharedGroupStatus(
         return copy;
     }
 
-    void write(ResultEncoder out, String room) {
+    void write(ResultEncoder out, String room, RequestedCharts charts) {
         out.beginObject().name("group").text(name).name("room").text(room);
         out.name("type").text(SHARED).name("cursor").number(cursor);
         out.name("last_stream_id").text(lastId).name("lag").number(lag);
@@ -86,6 +87,6 @@ record SharedGroupStatus(
         }
         out.endArray().name("counts").any(counts).name("settings").beginObject();
         SharedGroupSettingsJson.write(out, config);
-        out.endObject().endObject();
+        charts.writeTo(out.endObject()).endObject();
     }
 }

@@ -173,7 +173,7 @@ final class ExclusiveGroupHandlers {
     private void stats(CommandCall call) {
         ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
         ExclusiveGroupJsonWriter.writeStats(
-                call.out(), group, groups, argumentReader.topicService().access());
+                call, group, groups, argumentReader.topicService().access());
     }
 
     private void join(CommandCall call) {

@@ -2,10 +2,15 @@ package io.synap.server.data.topic.json;
 
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.ExclusiveGroupState.MemberState;
+import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.TopicOperation.PartitionOffset;
 import io.synap.protocol.oplog.TopicOperation.Source;
 import io.synap.protocol.oplog.TopicOperation.Strategy;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.topic.ExclusiveGroupService;
 import io.synap.server.data.topic.PartitionStats;
@@ -59,19 +64,26 @@ final class ExclusiveGroupJsonWriter {
 
     /** Writes a group's complete state. */
     static void writeStats(
-            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+            CommandCall call, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+        RequestedCharts charts = charts(call.arguments(), group, access);
+        ResultEncoder out = call.out();
         out.beginObject().name("group_id").text(TopicArgumentReader.displayName(group.name()));
         writeMetrics(writeSource(out, group), group, groups, access);
-        out.endObject();
+        charts.writeTo(out).endObject();
+    }
+
+    static RequestedCharts charts(RequestParameters arguments, ExclusiveGroupState group, ShardAccessor access) {
+        return RequestedCharts.of(
+                arguments, access.charts(), ChartSubject.exclusiveGroup(BinaryNameEscaper.escape(group.name())));
     }
 
     /** Writes a group's complete state in the format that the room API uses for both shared and exclusive groups. */
     static void writeRoomGroup(
-            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access, RequestedCharts charts) {
         out.beginObject().name("group").text(TopicArgumentReader.displayName(group.name()));
         writeSource(out, group).name("type").text("exclusive");
         writeMetrics(out, group, groups, access);
-        out.endObject();
+        charts.writeTo(out).endObject();
     }
 
     private static void writeMetrics(

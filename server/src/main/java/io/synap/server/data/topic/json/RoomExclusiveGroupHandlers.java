@@ -7,6 +7,8 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.TopicOperation.Source;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.SharedGroupDescriptors;
@@ -70,7 +72,8 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
             requireSameSettings(existing, Bytes.of(room), fields);
         }
         call.created(existing == null);
-        get(call, group);
+        ExclusiveGroupJsonWriter.writeRoomGroup(
+                call.out(), groups.get(name), groups, argumentReader.topicService().access(), RequestedCharts.NONE);
     }
 
     private static void requireSameSettings(ExclusiveGroupState existing, Bytes room, JsonObjectReader fields) {
@@ -92,11 +95,10 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
 
     @Override
     public void get(CommandCall call, NativeRange group) {
+        ExclusiveGroupState state = groups.get(Bytes.of(group));
+        ShardAccessor access = argumentReader.topicService().access();
         ExclusiveGroupJsonWriter.writeRoomGroup(
-                call.out(),
-                groups.get(Bytes.of(group)),
-                groups,
-                argumentReader.topicService().access());
+                call.out(), state, groups, access, ExclusiveGroupJsonWriter.charts(call.arguments(), state, access));
     }
 
     @Override

@@ -4,6 +4,9 @@ import io.synap.server.control.admin.PerformanceDescriptors;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.metrics.ChartHistory;
+import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
@@ -11,6 +14,7 @@ import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.HeaderNames;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
@@ -18,9 +22,11 @@ import java.util.Objects;
 public final class PerformanceRoutes {
 
     private final PerformanceMonitor monitor;
+    private final ChartHistory history;
 
-    public PerformanceRoutes(PerformanceMonitor monitor) {
+    public PerformanceRoutes(PerformanceMonitor monitor, ChartHistory history) {
         this.monitor = monitor;
+        this.history = history;
     }
 
     public void register(HttpRouteBinder routes) {
@@ -30,7 +36,12 @@ public final class PerformanceRoutes {
     }
 
     private void summary(HttpServerExchange exchange) {
-        exchange.await(monitor.summary(), result -> exchange.out().any(result));
+        RequestedCharts charts = RequestedCharts.of(exchange.query(), history, ChartSubject.SERVER);
+        exchange.await(monitor.summary(), result -> {
+            Map<String, Object> fields = new LinkedHashMap<>(result);
+            fields.putAll(charts.fields());
+            exchange.out().any(fields);
+        });
     }
 
     private void health(HttpServerExchange exchange) {
