@@ -106,14 +106,14 @@ test('the first administrator creates a role, a user and a key, and takes them a
 
   await tab('Users');
   await act(page, 'Create a user', 'Create', { Name: 'shop', 'Additional permissions': 'queue:orders=write' });
-  await button(page, 'Rights: shop').click();
+  await button(page, 'Permissions: shop').click();
   await page.getByLabel('shopper').check();
   await button(page, 'Save').click();
   await shows(row(page, 'shop'), /enabled ?shopper ?queue:orders=write/);
   await checkView(page);
 
   await tab('API keys');
-  await act(page, 'Create a key', 'Create', { Name: MARKUP, Owner: 'shop', 'Expires after days': '30' });
+  await act(page, 'Create a key', 'Create', { Name: MARKUP, Owner: 'shop', 'Expires after (days)': '30' });
   const token = await page.getByRole('alert').locator('code').innerText();
   const write = (key: string) =>
     new Synap({ url: server.url, token }).http('PUT', `/api/v1/kv/${key}`, { body: { value: 1 } });

@@ -109,7 +109,7 @@ test('a snapshot is found, replayed with changes and compared', async ({ page })
   await button(page, 'Send the request').click();
   await shows(
     page.getByRole('region', { name: 'Comparison' }),
-    /structure differs.*\/coupon ?added.*\/tax ?removed.*\/total ?other type ?number ?string.*\/note ?other value/,
+    /structure differs.*\/coupon ?added.*\/tax ?removed.*\/total ?different type ?number ?string.*\/note ?different value/,
   );
   expect(received).toMatchObject([
     { url: '/carts/7?lang=de', cookie: 'sid=xyz', 'x-kept': 'yes', body: '{"sku":"pot"}' },
@@ -206,7 +206,7 @@ test('a trace has a request with what it has caused, and each step opens its own
     'POST /payments': 'bank',
     'the card is refused': 'the card is refused',
     'order.placed': 'Event 0 of placed',
-    '{logs}:jobs:invoice': 'job_id',
+    'queue of invoice': 'job_id',
   };
   for (const [name, shown] of Object.entries(views)) {
     await tree.getByRole('link', { name }).click();

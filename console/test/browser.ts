@@ -58,19 +58,19 @@ export async function shows(place: Locator, text: string | RegExp): Promise<void
   await expect.poll(async () => (await place.allTextContents()).join('\n').replace(/\s+/g, ' ')).toMatch(text);
 }
 
-/** Checks the view with axe: light and wide, with no number cut off, then dark and at 360 pixels, where it must fit. */
+/** Checks the view with axe: light and wide, with no number or button cut off, then dark and at 360 pixels, where it must fit. */
 export async function checkView(page: Page): Promise<void> {
   expect(await violations(page)).toEqual([]);
-  expect(await truncatedNumbers(page)).toEqual([]);
+  expect(await truncatedCells(page)).toEqual([]);
   await look(page, 'dark', NARROW);
   await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(NARROW.width);
   expect(await violations(page)).toEqual([]);
   await look(page, 'light', WIDE);
 }
 
-function truncatedNumbers(page: Page): Promise<(string | null)[]> {
+function truncatedCells(page: Page): Promise<(string | null)[]> {
   return page
-    .locator('td.numeric')
+    .locator('td.numeric, td:has(> button:not(.name))')
     .evaluateAll((cells) =>
       cells.filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent),
     );

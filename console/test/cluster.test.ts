@@ -79,7 +79,7 @@ test('the leader is drained', async ({ page }) => {
 test('a second group is drawn with its leader, its connections and its shards', async ({ page }) => {
   await awaitLeader('m1');
   await page.goto(`${servers.n1?.url}/#/cluster`);
-  await act(page, 'Add group', 'Add', { 'Its members': `m1@127.0.0.1:${ports.at(-1)}` });
+  await act(page, 'Add group', 'Add', { Members: `m1@127.0.0.1:${ports.at(-1)}` });
   await shows(group(page, 2), /m1 leader.*Shards, none/);
   await button(page, 'Move shard').click();
   await page.getByLabel('Shard', { exact: true }).fill('63');

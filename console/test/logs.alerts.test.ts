@@ -40,7 +40,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   );
 
   await send('web', lines);
-  await button(page, 'Firing and history').click();
+  await button(page, 'Active and past').click();
   const firing = page.getByRole('table', { name: 'Alerts' });
   await shows(firing, /errors.*firing.*source: web; 3 records/);
   await shows(page.getByRole('table', { name: 'History' }), 'firing');
@@ -52,7 +52,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await shows(page.getByRole('table', { name: 'Records' }), 'order 19 failed');
 
   await send('till', Array(3).fill({ level: 'error', msg: MARKUP }));
-  await page.getByRole('link', { name: 'Alerts' }).click();
+  await page.getByRole('link', { name: 'Respond' }).click();
   await button(firing.getByRole('row', { name: /source: till/ }), 'Details').click();
   await shows(page.getByRole('region', { name: 'Alert of errors' }), 'onerror=alert(1)>');
   await button(page, 'Silences').click();

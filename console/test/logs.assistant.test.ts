@@ -65,7 +65,7 @@ test('an entry is written for a pattern, voted on, edited in a conflict, and res
   await page.goto(`${server.url}/#/logs?name=shop&tab=patterns`);
   const main = page.getByRole('main');
   await page.getByRole('link', { name: 'payment of order' }).click();
-  await shows(main, 'No entry of the knowledge base fits');
+  await shows(main, 'No knowledge base entry matches');
   await button(page, 'Write an entry').click();
   expect(await field(page, 'Example').inputValue()).toContain('SocketTimeoutException');
   await field(page, 'Id').fill('payments');
@@ -158,10 +158,10 @@ test('providers are chosen and tested, and the chat streams, stops and falls bac
   await button(page, 'Test').click();
   (await called()).end('OK');
   await shows(main, 'spare has failed. Answered by llama3.2 at local');
-  await shows(page.getByRole('row', { name: 'spare' }), /admits calls ?1/);
+  await shows(page.getByRole('row', { name: 'spare' }), /available ?1/);
   await checkView(page);
   await button(page, 'Reset the breaker of spare').click();
-  await shows(page.getByRole('row', { name: 'spare' }), /admits calls ?0/);
+  await shows(page.getByRole('row', { name: 'spare' }), /available ?0/);
   await act(page, 'Clear the cache', 'Clear');
   await shows(page.locator('body'), 'Cleared 1 cached answer.');
   await api.http('PUT', `${SHOP}/ai`, { body: { providers: ['local'] } });
@@ -169,7 +169,7 @@ test('providers are chosen and tested, and the chat streams, stops and falls bac
   await button(page, 'Chat').click();
   await page.reload();
   await field(page, 'Question').fill('Why do payments and the login fail?');
-  await button(page, 'Preview what a model would get').click();
+  await button(page, 'Preview the prompt').click();
   await shows(page.getByRole('dialog'), 'login to the bank');
   expect(await page.getByRole('dialog').textContent()).not.toContain('hunter22');
   expect(calls).toEqual([]);
@@ -198,7 +198,7 @@ test('providers are chosen and tested, and the chat streams, stops and falls bac
   await shows(answer(page), /^ ?No model has answered.*payment of order.*Rules/);
   expect(await answer(page).textContent()).not.toContain('Half of an');
 
-  await field(page, 'Ask only the rules').check();
+  await field(page, 'Answer without a model').check();
   await field(page, 'Question').fill('x'.repeat(16_001));
   await button(page, 'Ask').click();
   await shows(answer(page), 'must have 1 to 16000 characters');
@@ -221,12 +221,12 @@ test('a reader asks and reads, and is told which permission a change needs', asy
   await shows(page.getByRole('main'), 'local llama3.2');
   expect(await page.getByRole('main').textContent()).not.toContain('Circuit breakers');
   await button(page, 'Chat').click();
-  await field(page, 'Ask only the rules').check();
+  await field(page, 'Answer without a model').check();
   await button(page, 'Ask').click();
   await page.getByRole('link', { name: 'Entry payments' }).click();
   await button(page, 'Helpful: 0').click();
   await shows(page.getByRole('alert'), 'missing permission: write');
   await page.goBack();
   await shows(answer(page), 'payment of order');
-  expect(await field(page, 'Ask only the rules').isChecked()).toBe(true);
+  expect(await field(page, 'Answer without a model').isChecked()).toBe(true);
 });

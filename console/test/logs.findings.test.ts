@@ -61,7 +61,7 @@ test('an anomaly is explained, and leads to its lines', async ({ page }) => {
   await checkView(page);
   const indexed = () => api.http('GET', `${PROJECTS}/outage/search`, { query: { q: 'invoice' } });
   await expect.poll(indexed).toMatchObject({ metadata: { total: 60 } });
-  await full.getByRole('link', { name: 'Show its lines' }).first().click();
+  await full.getByRole('link', { name: 'Show matching lines' }).first().click();
   await shows(page.getByRole('table', { name: 'Records' }), /^(?!.*paid).*cannot write invoice 59/);
   await page.goBack();
 
@@ -82,11 +82,11 @@ test('a correlation says what follows what', async ({ page }) => {
   );
   await checkView(page);
   await page.getByLabel('Compare').selectOption('Projects');
-  await shows(page.getByRole('main'), 'Name further projects');
-  await page.getByLabel('Further projects').fill('no-such-project');
+  await shows(page.getByRole('main'), 'Name other projects');
+  await page.getByLabel('Other projects').fill('no-such-project');
   await button(page, 'Calculate').click();
   await shows(page.getByRole('alert'), 'no-such-project');
-  expect(await page.getByLabel('Further projects').inputValue()).toBe('no-such-project');
+  expect(await page.getByLabel('Other projects').inputValue()).toBe('no-such-project');
 });
 
 test('the timeline finds the skew of a clock, and corrects the order of entries', async ({ page }) => {
@@ -101,7 +101,7 @@ test('the timeline finds the skew of a clock, and corrects the order of entries'
   await page.getByRole('link', { name: 'Use as the reference: database.log' }).click();
   await shows(lanes, /shop\.log.*Clock 1 min 30 s behind/);
   await lanes.getByLabel('shop.log', { exact: true }).check();
-  await button(page, 'Show only the checked').click();
+  await button(page, 'Show selected only').click();
   await shows(lanes, /^(?!.*database).*shop\.log/);
 });
 

@@ -62,7 +62,7 @@ test('an analysis and the records of a search are downloaded', async ({ page }) 
   await button(page, 'Download').click();
   await shows(page.getByRole('dialog'), '301 of the 301 records of this analysis have expired');
   await checkView(page);
-  await page.getByLabel('Export the records that are left').check();
+  await page.getByLabel('Export the remaining records').check();
   expect((await downloaded(page))[0]).toMatch(/partial.*\.csv$/);
   await shows(page.getByRole('status'), 'without 301 records');
 });

@@ -25,7 +25,7 @@ test('a search is narrowed by level, top values and the histogram, and is saved'
   await search(page, 'order');
   await page.getByLabel('Level').selectOption('error');
   await shows(total, /^60 records/);
-  await page.getByLabel('Top values of').selectOption('thread');
+  await page.getByLabel('Top values by').selectOption('thread');
   await top.getByRole('link', { name: 'http-5' }).click();
   await shows(total, /^30 records/);
   await page.getByText('Saved searches (0)').click();
@@ -69,23 +69,23 @@ test('old lines are found in all time, by a range and by meaning', async ({ page
   await page.goto('/#/logs?name=archive&tab=search&last=3600000');
   const table = page.getByRole('table', { name: 'Records' });
   await page.getByRole('link', { name: 'Search all time' }).click();
-  await page.getByLabel('Top values of').selectOption(`attributes.${MARKUP}`);
+  await page.getByLabel('Top values by').selectOption(`attributes.${MARKUP}`);
   await page.getByRole('table', { name: 'Top values' }).getByRole('link', { name: MARKUP }).click();
   await shows(page.locator('figcaption'), /^1 record,/);
   await button(table, MARKUP).click();
   await shows(page.getByRole('region', { name: 'Entry' }), MARKUP);
   await button(page, /^Remove attributes/).click();
 
-  await act(page, 'From, to: choose a range', 'Apply', { From: '2019-05-02', To: '2019-05-01 12:00' });
+  await act(page, 'Custom range', 'Apply', { From: '2019-05-02', To: '2019-05-01 12:00' });
   await shows(page.locator('[name=to] + small'), 'must be after the start');
   await page.getByLabel('To', { exact: true }).fill('');
   await button(page, 'Apply').click();
   await shows(page.locator('figcaption'), /^1 record,/);
   await shows(table, 'no space left');
 
-  await page.getByLabel('By', { exact: true }).selectOption('meaning');
+  await page.getByLabel('Mode', { exact: true }).selectOption('meaning');
   await search(page, 'is the disk full?');
-  await shows(page.getByRole('region', { name: 'Patterns that fit' }).getByRole('link').first(), 'no space left');
+  await shows(page.getByRole('region', { name: 'Matching patterns' }).getByRole('link').first(), 'no space left');
   await shows(table, 'no space left');
 });
 
@@ -102,10 +102,10 @@ test('the class of a pattern is explained, corrected, and changed by a rule', as
   await row.getByRole('link').click();
   await shows(details, /Category: infrastructure critical confidence \d+ %.*disk-full ?No space left/);
 
-  await button(page, 'Correct the class').click();
+  await button(page, 'Reclassify the pattern').click();
   await page.getByRole('dialog').getByLabel('Category').selectOption('configuration');
   await page.getByRole('dialog').getByLabel('Severity').selectOption('low');
-  await button(page.getByRole('dialog'), 'Correct').click();
+  await button(page.getByRole('dialog'), 'Reclassify').click();
   await shows(details, 'Category: configuration low confidence 100 %');
   await page.getByLabel('Category').selectOption('configuration');
   await expect.poll(() => table.getAttribute('aria-rowcount')).toBe('2');

@@ -18,6 +18,7 @@ test('a project is created, and a file is parsed in the page before it is upload
   await shows(page.locator('[aria-invalid=true] + small'), 'time_zone must be a zone');
   await page.getByLabel('Time zone').fill('UTC');
   await button(page, 'Create').click();
+  await page.getByRole('link', { name: 'Ingest' }).click();
   await page.getByRole('link', { name: 'Files' }).click();
 
   await choose(page, 'shop.log.gz', gzipSync(shopLog(400).join('\n')));
@@ -59,7 +60,7 @@ test('an unknown format is added with a live preview, and exports are previewed'
   await page.getByLabel('Pattern').fill('till ~ %{time} ~ %{level} ~ %{message}');
   await page.getByLabel('Time layout').fill('%d_%m_%Y %Hh%M');
   await page.getByLabel('Level names').fill('E7=error');
-  await shows(preview, /2 of 2 entries.*Without a time 0.*error.*no paper/);
+  await shows(preview, /2 of 2 entries.*No timestamp 0.*error.*no paper/);
   await shows(preview, MARKUP);
   await button(page, 'Add the format').click();
   await shows(page.getByRole('table', { name: 'Formats' }), '%{message}');
@@ -111,7 +112,7 @@ test('the tail starts with the latest records, follows, pauses and filters', asy
   await send('tail', 'door', ['level=warn msg="the door is open"']);
   await shows(page.getByRole('main'), 'Paused; 1 record since');
   await hasRows(31);
-  await button(page, 'Continue').click();
+  await button(page, 'Resume').click();
   await shows(table.getByRole('row').nth(1), 'the door is open');
   await hasRows(32);
 
@@ -136,6 +137,7 @@ test('a pattern shows its counts over time and leads to its records', async ({ p
   await upload('checkout', Buffer.from(shopLog(1200).join('\n')));
   await page.goto('/#/logs?name=checkout&tab=statistics');
   await shows(page.getByRole('main'), /Lines 1,380 1,200 entries.*Patterns 4/);
+  await page.getByRole('link', { name: 'Explore' }).click();
   await page.getByRole('link', { name: 'Patterns' }).click();
   await page.getByRole('link', { name: 'payment of order <*> failed' }).click();
   await shows(page.getByRole('region', { name: 'Pattern' }), /Entries per (minute|hour).*Levels error 60/);
@@ -145,7 +147,7 @@ test('a pattern shows its counts over time and leads to its records', async ({ p
   await page.getByLabel('Name').fill(MARKUP);
   await button(page, 'Save').click();
   await shows(page.getByRole('table', { name: 'Patterns' }), MARKUP);
-  await page.getByRole('link', { name: 'Show its records' }).click();
+  await page.getByRole('link', { name: 'Show records' }).click();
   await expect.poll(() => page.getByRole('table', { name: 'Records' }).getAttribute('aria-rowcount')).toBe('61');
 });
 
@@ -201,4 +203,20 @@ test('a source is added, stopped and removed, and a deleted project is restored'
   await shows(page.getByRole('status'), 'is restored');
   await page.getByLabel('Show').selectOption('');
   await shows(page.getByRole('row', { name: /^hosts/ }), MARKUP);
+});
+
+test('the address of a tab opens it within its task', async ({ page }) => {
+  await createProject('grouped');
+  const tasks = {
+    Explore: ['tail', 'search', 'patterns'],
+    Investigate: ['anomalies', 'correlations', 'timeline', 'analyses', 'assistant'],
+    Respond: ['alerts', 'tickets', 'knowledge'],
+    Ingest: ['sources', 'files', 'formats', 'statistics'],
+  };
+  for (const [task, tabs] of Object.entries(tasks)) {
+    for (const tab of tabs) {
+      await page.goto(`/#/logs?name=grouped&tab=${tab}`);
+      await shows(page.getByRole('main').locator('[aria-current]'), new RegExp(`^${task} (Live )?${tab}$`, 'i'));
+    }
+  }
 });

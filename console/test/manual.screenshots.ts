@@ -7,8 +7,8 @@ import { expect, onTestFinished, vi } from 'vitest';
 import { shows, test } from './browser';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-/** The charts of the overview start when the console is opened, and are at least a minute wide. */
-const CHART_MS = 65_000;
+/** The charts of the overview start with the server, and are at least a minute wide. */
+const CHART_MS = 60_000;
 
 /** Returns the console's address. The demo stops with the test. */
 async function startDemo(...options: string[]): Promise<string> {
@@ -39,15 +39,16 @@ async function capture(page: Page, name: string, address: string, text: string |
 
 test('one server', async ({ page }) => {
   const url = await startDemo();
+  const chartsFilled = page.waitForTimeout(CHART_MS);
   const logs = `${url}/#/logs?name=shop&tab=`;
   await capture(page, 'keys', `${url}/#/keys?name=bestsellers&order=desc`, /bestsellers.*Highest first.*Edit/);
   await capture(page, 'logs-analysis', `${logs}analyses`, /Quality score.*pool exhausted/, 'Payment incident');
   await capture(page, 'logs', `${logs}patterns`, /Entries per.*read replica.*Evidence/, 'payment of order');
   await capture(page, 'api', `${url}/#/api?last=900000`, /Quality score.*\/checkout/);
+  await capture(page, 'jobs', `${url}/#/jobs`, 'sales-report');
   await capture(page, 'queues', `${url}/#/queues?name=emails&tab=dead&id=1`, /rejected.*Message 1.*@example\.org/);
-  await page.reload();
-  await page.waitForTimeout(CHART_MS);
-  await capture(page, 'overview', `${url}/#/overview`, 'Throughput');
+  await chartsFilled;
+  await capture(page, 'overview', `${url}/#/overview`, /Throughput.*keys [1-9]/);
   await capture(page, 'rooms', `${url}/#/rooms?name=orders`, /Events per.*order\.paid/);
 });
 

@@ -56,7 +56,7 @@ test('a tool that writes is marked, and a destructive one asks first', async ({ 
 test('the entry for an assistant has the chosen options, and is copied', async ({ page }) => {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await page.goto('/#/mcp?tab=connect&tools=logs');
-  await page.getByLabel('Tools that').selectOption('Only read');
+  await page.getByLabel('Access').selectOption('Read only');
   await button(page, 'Copy the entry for Cursor').click();
   await shows(page.getByRole('status'), 'copied');
   expect(JSON.parse(await page.evaluate(() => navigator.clipboard.readText()))).toEqual({

@@ -12,19 +12,11 @@ test('labels can have any text', () => {
   expect(metrics.samples('queue_depth')).toEqual([{ labels: { queue: 'a"} 9,b=\\\n' }, value: 1500 }]);
 });
 
-test('rates and quantiles are about the time between two answers', () => {
-  const counts = (fast: number, slow: number) =>
-    `done_total ${fast + slow}
-     wait_bucket{le="0.1"} ${fast}
-     wait_bucket{le="0.5"} ${fast + slow}
-     wait_bucket{le="+Inf"} ${fast + slow}`;
-  const first = scrape(counts(1000, 0));
-  const second = scrape(counts(1010, 10), 2000, first);
+test('a rate is about the time between two answers', () => {
+  const first = scrape('done_total 1000');
 
   expect(first.rate('done_total')).toBeNaN();
-  expect(second.rate('done_total')).toBe(10);
-  expect(second.quantile(0.75, 'wait')).toBeCloseTo(0.3);
-  expect(scrape(counts(1010, 10), 4000, second).quantile(0.75, 'wait')).toBeNaN();
+  expect(scrape('done_total 1020', 2000, first).rate('done_total')).toBe(10);
 });
 
 test('there is no rate across a restart', () => {
@@ -33,13 +25,11 @@ test('there is no rate across a restart', () => {
   expect(scrape('process_start_time_seconds 2\ndone_total 9', 2000, before).rate('done_total')).toBeNaN();
 });
 
-test('a counter that starts again has no rate or quantile, and a series that ends hides no other', () => {
-  const waits = (fast: number, all: number) => `wait_bucket{le="0.1"} ${fast}\nwait_bucket{le="+Inf"} ${all}`;
-  const before = scrape(`done_total 500\nsent_total{to="a"} 900\nsent_total{to="b"} 1\n${waits(5, 5)}`);
-  const after = scrape(`done_total 9\nsent_total{to="b"} 21\n${waits(1, 9)}`, 2000, before);
+test('a counter that starts again has no rate, and a series that ends hides no other', () => {
+  const before = scrape(`done_total 500\nsent_total{to="a"} 900\nsent_total{to="b"} 1`);
+  const after = scrape(`done_total 9\nsent_total{to="b"} 21`, 2000, before);
 
   expect(after.rate('done_total')).toBeNaN();
-  expect(after.quantile(0.5, 'wait')).toBeNaN();
   expect(after.rate('sent_total')).toBe(10);
 });
 
@@ -71,4 +61,14 @@ test.each([
   expect(names(healthy)).not.toContain(name);
   expect(names(wrong)).toEqual([name]);
   expect(RUNBOOK).toContain(`## ${name}\n`);
+});
+
+test("the alert of a user's job type has its name, and only that of a built-in type is internal", () => {
+  const queues = ['{logs}:jobs:mail', '{logs}:jobs:HEALTH_CHECK'];
+  const metrics = scrape(queues.map((queue) => `queue_dlq_messages{queue="${queue}"} 1`).join('\n'));
+
+  expect(alertsOf(metrics, 0)).toMatchObject([
+    { text: 'The job type mail has 1 dead letter.', internal: false },
+    { internal: true },
+  ]);
 });

@@ -121,12 +121,12 @@ test('the recipe leads from the archive to a shared report', { timeout: 900_000 
       await see('redriven', main, 'There is no dead letter');
     });
     await open('Jobs');
-    await see('completed', row(page, 'invoice'), /worker0025 ?0/);
+    await see('completed', row(page, 'invoice'), /0025 ?0/);
     await open('Overview');
     await see('overview', main, 'Memory');
 
     await type('Share the report');
-    await open('Logs', 'shop', 'Analyses');
+    await open('Logs', 'shop', 'Investigate', 'Analyses');
     await page.getByLabel('Name', { exact: true }).fill('Missing invoices');
     await button(main, 'Start an analysis').click();
     await act(page, 'Share the report', 'Create a link');

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
+import type { Samples } from '../src/lib/history.svelte';
 import { api, shared, test } from './browser';
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
@@ -47,28 +48,29 @@ describe('the speed of the console', { timeout: 900_000 }, () => {
     }
   });
 
-  test('charts with an hour of points', async ({ page }) => {
+  test('charts with a full history', async ({ page }) => {
     const browser = await page.context().newCDPSession(page);
     await browser.send('Performance.enable');
     const busyMillis = async () =>
       1000 *
       ((await browser.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')?.value ??
         NaN);
-    let answers = 0;
-    page.on('requestfinished', (request) => request.url().endsWith('/metrics') && answers++);
-    await page.clock.install();
+    // The server would take half an hour to fill its history, so its last sample is repeated.
+    await page.route('**/metrics/summary*', async (route) => {
+      const { lines } = ((await (await route.fetch()).json()) as { charts: Samples }).charts;
+      const ages_ms = Array.from({ length: 360 }, (_, at) => 5000 * (359 - at));
+      const filled = Object.entries(lines).map(([name, line]) => [
+        name,
+        ages_ms.map((age) => (line.at(-1) ?? 1) + (age % 7)),
+      ]);
+      await route.fulfill({ json: { charts: { ages_ms, lines: Object.fromEntries(filled) } } });
+    });
     await page.goto('/');
-    while (answers < 720) {
-      const writes = Array.from({ length: 1 + (answers % 5) }, () =>
-        api.http('PUT', '/api/v1/kv/load', { body: { value: 1 } }),
-      );
-      await Promise.all([...writes, page.waitForResponse('**/metrics'), page.clock.fastForward(5000)]);
-    }
 
     const millis = [];
     for (let round = 0; round < 9; round++) {
       const before = await busyMillis();
-      await page.waitForResponse('**/metrics');
+      await page.waitForResponse('**/metrics/summary*');
       await wait(500);
       millis.push((await busyMillis()) - before);
     }

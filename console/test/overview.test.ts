@@ -1,4 +1,7 @@
-import { api, checkView, MARKUP, shows, test } from './browser';
+import type { Locator } from 'playwright-core';
+import { expect } from 'vitest';
+import type { Samples } from '../src/lib/history.svelte';
+import { api, button, checkView, MARKUP, shows, test } from './browser';
 
 async function addDeadLetter(queue: string): Promise<void> {
   const path = `/api/v1/queues/${encodeURIComponent(queue)}`;
@@ -31,4 +34,43 @@ test('an alert leads to its cause', async ({ page }) => {
   await shows(page.getByRole('heading', { level: 1 }), queue);
   await shows(page.getByRole('table'), 'rejected');
   await api.http('DELETE', `/api/v1/queues/${encodeURIComponent(queue)}`);
+});
+
+test('alerts are one list, which folds all but the first', async ({ page }) => {
+  const queues = Array.from({ length: 6 }, (_, at) => `failing-${at}`);
+  await Promise.all(queues.map(addDeadLetter));
+  await page.goto('/');
+  const alerts = page.getByRole('region', { name: 'Alerts' });
+
+  await button(alerts, /^Show all \d+$/).waitFor();
+  expect(await alerts.getByRole('listitem').count()).toBe(4);
+  await button(alerts, /^Show all \d+$/).click();
+  expect(await alerts.getByRole('link', { name: 'failing-' }).count()).toBe(6);
+  await checkView(page);
+  await Promise.all(queues.map((queue) => api.queues.delete(queue)));
+});
+
+/** Moves the pointer over a chart, from the present to the past, until the legend has the text. */
+async function hasPoint(figure: Locator, text: string): Promise<boolean> {
+  const area = figure.locator('.u-over');
+  for (let x = ((await area.boundingBox())?.width ?? 0) - 1; x > 0; x -= 3) {
+    await area.hover({ position: { x, y: 20 } });
+    if ((await figure.getByRole('list').innerText()).replace(/\s+/g, ' ').includes(text)) return true;
+  }
+  return false;
+}
+
+test('the chart of a queue shows what happened before its page was opened', async ({ page }) => {
+  await api.queues.create('burst');
+  await api.queues.publishAll('burst', Array(37).fill({ payload: 'a' }));
+  const sampled = () => api.http<{ charts: Samples }>('GET', '/api/v1/queues/burst', { query: { charts_ms: 60_000 } });
+  await expect.poll(async () => (await sampled()).charts.lines.depth).toContain(37);
+  await api.command('queue.purge', { queue: 'burst' });
+
+  await page.goto('/#/queues?name=burst');
+
+  const figure = page.getByRole('figure', { name: 'Depth' });
+  await shows(figure, 'messages 0');
+  expect(await hasPoint(figure, 'messages 37 ')).toBe(true);
+  await api.queues.delete('burst');
 });

@@ -37,9 +37,9 @@ test('an operation is compared with its baseline, and a rule watches it', async 
 
 test('a benchmark is started and read', async ({ page }) => {
   await page.goto('/#/performance?tab=benchmarks');
-  await act(page, 'Start a benchmark', 'Start', { 'Time for each operation': '1m' });
+  await act(page, 'Start a benchmark', 'Start', { 'Duration per operation': '1m' });
   await shows(page.locator('[aria-invalid=true] + small'), 'duration_ms');
-  await page.getByLabel('Time for each operation').fill('30ms');
+  await page.getByLabel('Duration per operation').fill('30ms');
   await button(page, 'Start').click();
   await shows(page.getByRole('table', { name: 'Runs' }), 'completed');
   await act(page, 'Start a benchmark', 'Start');

@@ -24,7 +24,7 @@ test('the monitor shows the messages of a pattern, and keeps those of a pause', 
   await api.pubsub.publish('orders.scan', new Uint8Array([255, 1]));
   await shows(page.getByRole('main'), '1 more since the pause');
   expect(await table.textContent()).not.toMatch(/scan|elsewhere/);
-  await button(page, 'Continue').click();
+  await button(page, 'Resume').click();
   await shows(table, /orders.scan.*ff 01/);
 
   await page.getByRole('link', { name: 'Channels' }).click();

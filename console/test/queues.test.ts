@@ -168,3 +168,80 @@ test('a long queue with a name that is not text is read in pages', async ({ page
   await shows(page.getByRole('region', { name: 'Message 201' }), '00000000 ff c8');
   expect(await api.http('GET', `${queue}/stats`)).toMatchObject({ ready: 201, consumed: 0 });
 });
+
+test('an operator limits a queue, sees its worker, and delivers a delayed message at once', async ({ page }) => {
+  const queue = '/api/v1/queues/reminders';
+  const main = page.getByRole('main');
+  const table = page.getByRole('table', { name: 'Messages' });
+  await api.queues.create('reminders');
+  const messages = [{ payload: 'held' }, { payload: 'ready' }, { payload: 'later', delay_ms: 7_200_000 }];
+  await api.http('POST', `${queue}/messages`, { body: { messages } });
+  await api.http('POST', `${queue}/receive`, { body: { consumer: MARKUP, max: 1, lease_ms: 600_000 } });
+
+  await page.goto('/#/queues?name=reminders&tab=settings');
+  await page.getByLabel('Max in flight').fill('5');
+  await page.getByLabel('Rate limit').fill('100');
+  await button(page, 'Save').click();
+  await shows(main, /In flight 1 limit 5.*Workers 1 rate limit 100 per 1 s/);
+  await page.getByRole('link', { name: 'Workers (1)' }).click();
+  await shows(page.getByRole('table', { name: 'Workers' }), `${MARKUP}1`);
+
+  await page.getByRole('link', { name: 'Messages', exact: true }).click();
+  await button(page, 'Delayed (1)').click();
+  await expect.poll(() => table.locator('td.mono').allInnerTexts()).toEqual(['later']);
+  await shows(table, /in (2 h|1 h 5\d min)/);
+  await checkView(page);
+  await button(page, 'Deliver now: 3').click();
+  await shows(main, 'No message is in this state.');
+  expect(await stats('reminders')).toMatchObject({ ready: 2, delayed: 0 });
+  await api.queues.delete('reminders');
+});
+
+test('dead letters are selected, and deleting them spares one that was redriven meanwhile', async ({ page }) => {
+  const headers = { note: ' two\nlines ' };
+  await api.queues.create('parcels');
+  await api.queues.publishAll(
+    'parcels',
+    ['a', 'b', 'c', 'd'].map((payload) => ({ payload, headers, priority: 7 })),
+  );
+  for (const each of await api.queues.receive('parcels', { max: 4 })) await api.queues.reject(each, 'no address');
+  await page.goto('/#/queues?name=parcels&tab=dead&id=1');
+
+  await act(page, 'Edit and publish a copy', 'Publish', { Payload: 'a, corrected' });
+  await shows(page.getByRole('status'), 'Message 5 is published.');
+  const copy = await api.http('GET', '/api/v1/queues/parcels/messages/5');
+  expect(copy).toMatchObject({ payload: 'a, corrected', headers, priority: 7, state: 'ready' });
+
+  await page.getByLabel('Select message 2').check();
+  await button(page, 'Redrive selected').click();
+  await shows(page.getByRole('main'), 'Dead letters (3)');
+  await page.getByLabel('Select all on this page').check();
+  await page.getByLabel('Select message 4').uncheck();
+  await checkView(page);
+  await button(page, 'Delete selected').click();
+  await api.http('POST', '/api/v1/queues/parcels/dead-letters/redrive', { body: { ids: ['3'] } });
+  await button(page.getByRole('dialog'), 'Delete').click();
+  await shows(page.getByRole('status'), 'Deleted 1 dead letter. Skipped 1');
+  expect(await stats('parcels')).toMatchObject({ ready: 3, deadLetters: 1 });
+  await api.queues.delete('parcels');
+});
+
+test('a table ends at the bottom of the window, and makes room for the details of a row', async ({ page }) => {
+  await api.queues.create('tall');
+  await api.queues.publishAll('tall', Array(80).fill({ payload: 'a' }));
+  for (const each of await api.queues.receive('tall', { max: 80 })) await api.queues.reject(each);
+  const box = page.getByRole('group', { name: 'Dead letters' });
+  const gapBelow = (place: typeof box) =>
+    place.evaluate((element) => Math.round(innerHeight - element.getBoundingClientRect().bottom));
+  await page.goto('/#/queues?name=tall&tab=dead');
+
+  for (const height of [1400, 1000, 1600]) {
+    await page.setViewportSize({ width: 1280, height });
+    await expect.poll(() => gapBelow(box)).toBe(22);
+  }
+  await box.getByRole('link', { name: '28', exact: true }).click();
+  await shows(page.getByRole('region', { name: 'Message 28' }), 'History');
+  await expect.poll(() => gapBelow(page.getByRole('region', { name: 'Message 28' }))).toBeGreaterThan(0);
+  await expect.poll(async () => (await gapBelow(box.locator('.selected'))) - (await gapBelow(box))).toBeGreaterThan(0);
+  await api.queues.delete('tall');
+});

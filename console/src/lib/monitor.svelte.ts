@@ -33,12 +33,6 @@ class Monitor {
   #askedBy: unknown;
   /** Since the start, or since the server last failed to answer. */
   #answers = 0;
-  readonly #listeners: ((metrics: Scrape) => void)[] = [];
-
-  /** For what is collected also while its page is not shown. A page reads {@link metrics} instead. */
-  listen(listener: (metrics: Scrape) => void): void {
-    this.#listeners.push(listener);
-  }
 
   start(): Poll<void> {
     const ask = (signal: AbortSignal) => this.#ask(AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]));
@@ -65,9 +59,8 @@ class Monitor {
     }
     try {
       const text = await (await client.fetch('GET', '/metrics', { signal })).text();
-      const metrics = (this.metrics = this.#last = new Scrape(text, performance.now(), this.#last));
+      this.metrics = this.#last = new Scrape(text, performance.now(), this.#last);
       this.hasMetrics = true;
-      this.#listeners.forEach((listener) => listener(metrics));
     } catch (error) {
       if (isForbidden(error)) this.mayReadMetrics = false;
       else if (error instanceof SynapError && error.code === 'NOT_SUPPORTED') this.hasMetrics = false;

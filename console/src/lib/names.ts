@@ -35,6 +35,9 @@ export function segmentOf(name: string): string | undefined {
   return rewritten(name, encodeURIComponent, (digits) => `%${digits}`);
 }
 
+/** Whether the name certainly has no byte that is not UTF-8. */
+export const isText = (name: string) => !BYTE.test(name);
+
 /** The name for a command, which takes only text. */
 export function textOfName(name: string): string {
   try {
@@ -53,7 +56,17 @@ export function globOf(name: string): string {
   );
 }
 
+const JOB_QUEUE = '{logs}:jobs:';
+const BUILT_IN_JOB_TYPES = ['PROCESS_RAW_METRICS', 'CLEANUP_LOGS', 'HEALTH_CHECK'];
+
+/** The user's job type whose queue has this stored name. Metrics and traces have only that name. */
+export function jobTypeOf(queue = ''): string | undefined {
+  const type = queue.startsWith(JOB_QUEUE) ? queue.slice(JOB_QUEUE.length) : '';
+  return type === '' || BUILT_IN_JOB_TYPES.includes(type) ? undefined : type;
+}
+
 /** The server reserves these prefixes for its internal rooms and queues. Lists have a flag for it; metrics have none. */
 export function isInternalName(name = '', kind: 'room' | 'queue' = 'room'): boolean {
+  if (kind === 'queue' && jobTypeOf(name)) return false;
   return name.startsWith('{logs}:') || (kind === 'room' && name.startsWith('synap-audit'));
 }

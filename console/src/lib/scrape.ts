@@ -74,27 +74,6 @@ export class Scrape {
     }));
     return increases.some(({ value }) => value < 0) ? undefined : increases;
   }
-
-  /**
-   * A quantile of what a histogram has counted since the answer before, interpolated as Prometheus does it; NaN if it
-   * has counted nothing.
-   */
-  quantile(share: number, name: string, wanted?: Selector): number {
-    const buckets = new Map<number, number>();
-    for (const { labels, value } of this.#increases(`${name}_bucket`, wanted) ?? []) {
-      const bound = labels.le === '+Inf' ? Infinity : Number(labels.le);
-      buckets.set(bound, (buckets.get(bound) ?? 0) + value);
-    }
-    const rank = share * (buckets.get(Infinity) ?? 0);
-    let [lower, below] = [0, 0];
-    for (const [upper, upTo] of [...buckets].sort(([a], [b]) => a - b)) {
-      if (rank > 0 && upTo >= rank) {
-        return upper === Infinity ? lower : lower + ((upper - lower) * (rank - below)) / (upTo - below);
-      }
-      [lower, below] = [upper, upTo];
-    }
-    return NaN;
-  }
 }
 
 function parse(line: string): Sample {

@@ -84,6 +84,8 @@
     grid-template-columns: 13rem minmax(0, 1fr);
   }
   main {
+    /* Its height is that of its content, which the tables observe. */
+    align-self: start;
     padding: 1.25rem 1.5rem;
     outline: 0;
   }

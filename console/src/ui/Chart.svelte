@@ -27,6 +27,7 @@
   const SPAN_SECONDS_MIN = 60;
   /** Ticks at powers of ten would read 977 KiB. */
   const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
+  const WHOLE_STEPS = Array.from({ length: 16 }, (_, power) => [1, 2, 5].map((each) => each * 10 ** power)).flat();
   let width = $state(0);
   let pointed = $state<number | null>();
   let plot = $state.raw<uPlot>();
@@ -67,6 +68,7 @@
         {
           ...axis,
           ...(format === bytes && { incrs: BYTE_STEPS }),
+          ...(format === count && { incrs: WHOLE_STEPS }),
           size: format === duration ? 84 : 64,
           values: (_, ticks) => ticks.map(format),
         },

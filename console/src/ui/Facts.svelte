@@ -35,6 +35,7 @@
   }
   .tiles div {
     display: block;
+    padding-inline: 0.75rem 0.5rem;
   }
   .tiles span {
     display: block;

@@ -85,7 +85,7 @@
     {error ? 'ended' : !open ? 'connecting' : feed.paused ? 'paused' : 'live'}
   </span>
   {#if error}<button onclick={() => attempt++}>Start again</button>{/if}
-  <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Continue' : 'Pause'}</button>
+  <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Resume' : 'Pause'}</button>
   <button onclick={clear}>Clear</button>
   <span class="muted">
     {#if feed.waiting > 0}{count(feed.waiting)} more since the pause.{/if}
@@ -94,7 +94,7 @@
 </div>
 <Problem {error} />
 {#if gap}<p class="banner warn" role="alert">{gap}</p>{/if}
-<Table {label} {columns} {empty} rows={feed.rows} key={(row) => row} selected={(row) => row === chosen} lines={8} />
+<Table {label} {columns} {empty} rows={feed.rows} key={(row) => row} selected={(row) => row === chosen} />
 {#if chosen}
   {@const { name, at, facts, content, length = 0, instead } = chosen}
   {#key chosen}

@@ -5,7 +5,7 @@
 
 <label
   class="row muted"
-  title="The server's own rooms, queues and channels: log analysis, jobs, notifications and the audit log"
+  title="The server's own rooms, queues and channels: log analysis, built-in jobs, notifications and the audit log"
 >
   <input type="checkbox" bind:checked={internalObjects.shown} /> Show internal
 </label>

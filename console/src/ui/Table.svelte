@@ -7,7 +7,8 @@
 </script>
 
 <script lang="ts" generics="Row">
-  import { setContext, untrack } from 'svelte';
+  import { setContext, tick, untrack } from 'svelte';
+  import { watchFreeHeight } from './height';
   import type { Column } from './types';
 
   interface Props {
@@ -20,17 +21,23 @@
     selected?: (row: Row) => boolean;
     /** Called when the last rows come into view, to load more. */
     onend?: () => void;
-    /** How many rows are shown without scrolling. */
+    /** How many rows are shown without scrolling. By default, as many as the window has room for. */
     lines?: number;
   }
-  let { label, rows, columns, key, empty, selected, onend, lines = 15 }: Props = $props();
+  let { label, rows, columns, key, empty, selected, onend, lines: fixedLines }: Props = $props();
 
   const ROW_PX = 36;
+  const LINES_MIN = 6;
+  /** The header, and half a row that shows that there are more. */
+  const EXTRA_LINES = 1.5;
   const SPARE_ROWS = 8;
   const CELL_CHARS_MAX = 400;
   const collator = new Intl.Collator('en', { numeric: true });
 
   let top = $state(0);
+  let freeHeight = $state((LINES_MIN + EXTRA_LINES) * ROW_PX);
+  const height = $derived(fixedLines ? (fixedLines + EXTRA_LINES) * ROW_PX : freeHeight);
+  const lines = $derived(Math.floor(height / ROW_PX));
   let order = $state<{ title: string; sign: 1 | -1 }>();
 
   /** The rows stand still while one has an open dialog, which would vanish with a row that moves out of view. */
@@ -69,6 +76,17 @@
     order = { title, sign: (order?.title === title ? order.sign === 1 : numeric) ? -1 : 1 };
   }
 
+  function fill(box: HTMLElement) {
+    if (fixedLines) return;
+    return watchFreeHeight(box, (LINES_MIN + EXTRA_LINES) * ROW_PX, (free) => {
+      // The details of a row take their room from the table, and must not push that row out of view.
+      const at = untrack(() => (free < freeHeight ? sorted.findIndex((row) => selected?.(row)) : -1));
+      const wanted = (at + 2.5) * ROW_PX - free;
+      freeHeight = free;
+      if (at >= 0 && wanted > box.scrollTop) void tick().then(() => (box.scrollTop = wanted));
+    });
+  }
+
   function scrolled(box: HTMLElement) {
     top = box.scrollTop;
     if (below === 0) onend?.();
@@ -85,7 +103,8 @@
   role="group"
   aria-label={label}
   tabindex="0"
-  style:max-height="{(lines + 1.5) * ROW_PX}px"
+  style:max-height="{height}px"
+  {@attach fill}
   onscroll={(event) => scrolled(event.currentTarget)}
 >
   <table

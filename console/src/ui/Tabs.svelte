@@ -1,7 +1,6 @@
 <!-- @component Links to the parts of a view. The parameter `tab` of the address names the part. -->
 <script lang="ts">
   import { link, route, type Parameters } from '$lib/route.svelte';
-  import { MediaQuery } from 'svelte/reactivity';
 
   interface Props {
     /** The title of each part, by its name. */
@@ -12,22 +11,13 @@
   }
   let { tabs, current, keep = {} }: Props = $props();
 
-  const FEW = 8;
-  const narrow = new MediaQuery('width < 48rem');
-  const many = $derived(Object.keys(tabs).length > FEW);
   const linkTo = (tab: string) => link(route.page, { ...keep, tab });
 </script>
 
-<nav aria-label="Parts of this page" class:many>
-  {#if many && narrow.current}
-    <select aria-label="Part of this page" bind:value={() => current, (tab) => route.go(linkTo(tab))}>
-      {#each Object.entries(tabs) as [tab, title] (tab)}<option value={tab}>{title}</option>{/each}
-    </select>
-  {:else}
-    {#each Object.entries(tabs) as [tab, title] (tab)}
-      <a href={linkTo(tab)} aria-current={tab === current ? 'page' : undefined}>{title}</a>
-    {/each}
-  {/if}
+<nav aria-label="Parts of this page">
+  {#each Object.entries(tabs) as [tab, title] (tab)}
+    <a href={linkTo(tab)} aria-current={tab === current ? 'page' : undefined}>{title}</a>
+  {/each}
 </nav>
 
 <style>
@@ -40,18 +30,6 @@
     padding: 0.5rem 0.75rem;
     color: var(--muted);
     text-decoration: none;
-  }
-  .many a {
-    flex: auto;
-    max-width: 7rem;
-    padding-inline: 0.35rem;
-    font-size: 13px;
-    text-align: center;
-  }
-  select {
-    flex: 1;
-    margin-bottom: 0.75rem;
-    font-weight: 600;
   }
   a[aria-current] {
     color: var(--text);

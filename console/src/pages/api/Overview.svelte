@@ -46,7 +46,7 @@
       [`Requests per ${step}`, count, { all: 'trafficCount', '4xx': 'clientErrorCount', '5xx': 'errorCount' }],
       ['Latency', duration, { p50: 'p50Latency', p95: 'p95Latency', p99: 'p99Latency' }],
       ['Error rate', share, { '5xx': 'errorRate' }],
-      ['Quality score', count, { 'of 100': 'qualityScore' }],
+      ['Quality score', count, { score: 'qualityScore' }],
     ] as const;
 
   function columnsOf(windows: Window[], figures: Figure[]): Columns {

@@ -13,7 +13,7 @@
 
   let { snapshot, target }: { snapshot: Snapshot; target: string } = $props();
 
-  const KINDS = { added: 'added', removed: 'removed', type_changed: 'other type', changed: 'other value' };
+  const KINDS = { added: 'added', removed: 'removed', type_changed: 'different type', changed: 'different value' };
   const REDACTED = {
     refuse: 'Refuse the replay',
     omit: 'Leave them out',
@@ -91,7 +91,7 @@
   }
 
   const columns: Column<Difference>[] = [
-    { title: 'Where', text: (row) => row.path || 'Body' },
+    { title: 'Location', text: (row) => row.path || 'Body' },
     { title: 'Difference', text: ({ kind = KINDS.changed }) => kind, width: 8 },
     { title: 'Recorded', text: (row) => String(row.recorded ?? '–'), mono: true },
     { title: 'Replayed', text: (row) => String(row.replayed ?? '–'), mono: true },
@@ -112,10 +112,10 @@
       />
       <Field name="path" label="Path" required bind:value={form.path} />
       <Field name="query" label="Query" bind:value={form.query} />
-      <Field name="ignore" label="Do not compare" placeholder="/meta /items/*/updated_at" bind:value={form.ignore} />
+      <Field name="ignore" label="Ignored fields" placeholder="/meta /items/*/updated_at" bind:value={form.ignore} />
       <Field name="headers" label="Headers" type="lines" bind:value={form.headers} />
       <BytesField name="body" label="Body" bind:draft={form.body} />
-      <Field name="redacted" label="If redacted values are left" options={REDACTED} bind:value={form.redacted} />
+      <Field name="redacted" label="Redacted values" options={REDACTED} bind:value={form.redacted} />
     </div>
     <p class="warn">A replay has the effects of the original request.</p>
   </Form>

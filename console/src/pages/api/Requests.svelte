@@ -18,7 +18,7 @@
     { name: 'status', label: 'Status', placeholder: '404 or 5xx' },
     { name: 'duration_ms__gte', label: 'Min duration (ms)' },
     { name: 'country', label: 'Country', placeholder: 'DE' },
-    { name: 'search', label: 'Words', placeholder: snapshots ? 'also in bodies' : 'path, user or id' },
+    { name: 'search', label: 'Search', placeholder: snapshots ? 'path, user, id or body' : 'path, user or id' },
   ]);
   const asked = $derived(JSON.stringify([route.only(...fields.map(({ name }) => name)), range(HOUR)]));
   const found = new Poll((signal) => {
@@ -66,7 +66,6 @@
     {columns}
     key={(row) => row}
     selected={(row) => row === shown}
-    lines={12}
     empty="Nothing matches in this range.{snapshots
       ? ' A snapshot is kept if a service sends a capture with its record.'
       : ''}"

@@ -1,6 +1,8 @@
 <script lang="ts">
+  import { PAST, type Samples } from '$lib/history.svelte';
   import { monitor } from '$lib/monitor.svelte';
   import { Poll } from '$lib/poll.svelte';
+  import { call } from '$lib/rest';
   import { link } from '$lib/route.svelte';
   import { Facts, Heading, Problem, type Fact } from '$ui';
   import { SynapError } from 'synap-client';
@@ -20,6 +22,15 @@
       });
     },
     () => (status.value ? 1000 : Infinity),
+  );
+  const isMember = $derived(Boolean(status.value));
+  /** Without metrics the server has no samples. */
+  const past = new Poll(
+    async (signal) =>
+      isMember && monitor.hasMetrics
+        ? call<{ charts?: Samples }>('GET', '/metrics/summary', { query: PAST, signal })
+        : null,
+    Infinity,
   );
   const stale = $derived(Boolean(status.value) && isUnreachable(status.error));
   const homeIsDown = $derived(stale || connection.fallback !== undefined);
@@ -68,7 +79,7 @@
     <div class="stack" class:stale>
       <Facts tiles facts={facts(status.value)} />
       <Groups own={status.value} {stale} ondone={status.refresh} />
-      <Trends status={status.value} />
+      {#key past.value}<Trends status={status.value} past={past.value?.charts} />{/key}
     </div>
   {/if}
   {#if !homeIsDown}<Replication member={status.value !== null} />{/if}

@@ -46,7 +46,7 @@
       blame={() => 'nodes'}
     >
       <p>A second cluster without data becomes a group of this one. It loses its own accounts.</p>
-      <Field name="nodes" label="Its members" required placeholder="m1@db4:15700,m2@db5:15700" bind:value={nodes} />
+      <Field name="nodes" label="Members" required placeholder="m1@db4:15700,m2@db5:15700" bind:value={nodes} />
     </Action>
     {#if groups.length > 1}
       <Action

@@ -72,7 +72,7 @@
       <div class="member" class:down={!answers}>
         <div class="row">
           <strong>
-            {#if url}<a href="{url}/{link('cluster')}" title="Its console">{name}</a>{:else}{name}{/if}
+            {#if url}<a href="{url}/{link('cluster')}" title="Open console">{name}</a>{:else}{name}{/if}
           </strong>
           {#if !answers}<span class="badge bad">unreachable</span>
           {:else}<span class="badge {name === leader ? 'good' : 'muted'}">

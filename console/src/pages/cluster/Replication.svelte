@@ -47,8 +47,8 @@
     figure('Operations behind', 10.5, ({ lag }) => lag.applied.operations),
     figure('Bytes behind', 8, ({ lag }) => lag.applied.bytes, bytes),
     figure('Lag', 6, ({ lag }) => 1000 * lag.applied.seconds, duration),
-    figure('Not on its disk', 9, ({ lag }) => lag.synced.operations),
-    figure('Silent for', 7, (replica) => 1000 * replica.silent_seconds, duration),
+    figure('Not synced', 8, ({ lag }) => lag.synced.operations),
+    figure('Last contact', 8, (replica) => 1000 * replica.silent_seconds, duration),
   ];
 
   function link({ address, stage, copied_bytes, copy_bytes, silent_seconds }: Primary): Fact[] {
@@ -86,7 +86,7 @@
           value: role,
           note: { primary: 'reads and writes', replica: 'read-only', loading: 'awaiting full sync' }[role],
         },
-        { name: 'Operations', value: count(operations), note: 'the same on each complete copy' },
+        { name: 'Replication offset', value: count(operations), note: 'operations applied' },
         ...(primary ? link(primary) : []),
       ]}
     />

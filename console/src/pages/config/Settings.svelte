@@ -33,8 +33,8 @@
     },
     { title: 'Value', text: ({ value }) => value, cell: valueCell, width: 9 },
     {
-      title: 'Origin',
-      text: ({ source }) => source.replace(/^(?!--)[^=]*\/(?=[^/]*:\d+$)/, ''),
+      title: 'Source',
+      text: ({ source }) => (source.startsWith('--') ? 'command line' : source.replace(/^[^=]*\/(?=[^/]*:\d+(:\d+)?$)/, '')),
       sort: ({ source }) => source,
       width: 10,
     },
@@ -90,8 +90,7 @@
 />
 {#if rows}
   <p class="muted">
-    {plural(rows.length, 'setting')}. Those that differ from their default ({count(rows.filter(differs).length)}) are
-    bold and come first.
+    {plural(rows.length, 'setting')}. Changed ones ({count(rows.filter(differs).length)}) are bold and come first.
   </p>
 {/if}
 {#if chosen}
@@ -101,7 +100,7 @@
       <Facts
         facts={[
           { name: 'Value', value: chosen.value },
-          { name: 'Origin', value: chosen.source },
+          { name: 'Source', value: chosen.source },
           { name: 'Default', value: chosen.default },
           { name: 'Allowed', value: chosen.allowed },
           { name: 'A change', value: chosen.live ? 'applies at once' : 'needs a restart' },

@@ -3,13 +3,21 @@
   import { Poll } from '$lib/poll.svelte';
   import { call } from '$lib/rest';
   import { link, route } from '$lib/route.svelte';
-  import { Detail, Facts, known, Payload, Problem } from '$ui';
+  import { Action, Detail, Facts, known, Payload, Problem } from '$ui';
   import { path, stringifyJson } from 'synap-client';
   import { deadLetters, type Run } from './api';
 
-  let { id }: { id: string } = $props();
+  let { id, onchange }: { id: string; onchange: () => Promise<void> } = $props();
 
   const found = new Poll((signal) => call<Run>('GET', path`/jobs/runs/${id}`, { signal }), 1000);
+
+  const isOpen = ({ status }: Run) => ['waiting', 'running', 'failed'].includes(status);
+
+  async function cancel() {
+    const { status } = await call<Run>('POST', path`/jobs/runs/${id}/cancel`, { body: {} });
+    await Promise.all([found.refresh(), onchange()]);
+    return status === 'cancelled' ? 'The run is cancelled.' : `The run had already ended as ${status}.`;
+  }
 
   const facts = (run: Run) =>
     known(
@@ -19,20 +27,30 @@
         Note: run.note,
         Attempts: count(run.attempts),
         'Last error': run.last_error,
-        Next: run.status === 'dead' ? 'Show the dead letters' : '',
+        Queue: run.status === 'dead' ? 'Show the dead letters' : isOpen(run) ? 'Show the message' : '',
         Schedule: run.schedule,
         Created: time(run.created_ms),
         Started: time(run.started_ms),
         Ended: time(run.ended_ms),
         'Correlation id': run.correlation_id,
       },
-      { Next: deadLetters(run), 'Correlation id': link('trace', { id: run.correlation_id }) },
+      {
+        Queue: isOpen(run) ? link('queues', { name: run.queue, id: run.message_id }) : deadLetters(run),
+        'Correlation id': link('trace', { id: run.correlation_id }),
+      },
     );
 </script>
 
 <Detail title="Run {id}" onclose={() => route.replace({ run: undefined })}>
   <Problem error={found.error} />
   {#if found.value}
+    {#if isOpen(found.value)}
+      <div>
+        <Action danger label="Cancel the run" run={cancel}>
+          <p>This removes the job from its queue. A worker that is running it is told to stop.</p>
+        </Action>
+      </div>
+    {/if}
     <Facts facts={facts(found.value)} />
     {#if found.value.result !== undefined}<Payload label="Result" value={stringifyJson(found.value.result)} />{/if}
   {/if}

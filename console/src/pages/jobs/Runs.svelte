@@ -23,7 +23,7 @@
     { name: 'type', label: 'Type', options: { '': 'All', ...choices(types) } },
     { name: 'status', label: 'Status', options: { '': 'All', ...choices(Object.keys(TONES)) } },
     { name: 'schedule', label: 'Schedule' },
-    { name: 'search', label: 'Words', placeholder: 'id or error' },
+    { name: 'search', label: 'Search', placeholder: 'id or error' },
   ]);
   const asked = $derived(JSON.stringify(route.only(...fields.map(({ name }) => name))));
   const runs = new Poll((signal) => list<Run>('/jobs/runs', { ...JSON.parse(asked), limit: 200 }, signal));
@@ -55,8 +55,7 @@
   {columns}
   key={({ id }) => id}
   selected={({ id }) => id === chosen}
-  lines={10}
-  empty="No run matches. Start one on the tab Types."
+  empty="No run matches. Start one under Types."
 />
-<Cut list={runs.value} advice="Filter for older ones." />
-{#if chosen}{#key chosen}<RunDetail id={chosen} />{/key}{/if}
+<Cut list={runs.value} advice="Filter to find older runs." />
+{#if chosen}{#key chosen}<RunDetail id={chosen} onchange={runs.refresh} />{/key}{/if}

@@ -17,7 +17,8 @@
   }
   let { types, schedule, onsaved, onclose }: Props = $props();
 
-  const MISSED = { one: 'Publish the last one', skip: 'Skip them', all: 'Publish all' };
+  const MISSED = { one: 'Run the latest', skip: 'Skip them', all: 'Run all' };
+  const OVERLAP = { allow: 'Start another job', skip: 'Skip the tick' };
   const form = $state(
     untrack(() => ({
       id: schedule?.id ?? '',
@@ -25,6 +26,7 @@
       cron: schedule?.cron ?? '0 7 * * MON-FRI',
       time_zone: schedule?.time_zone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone,
       missed: schedule?.missed ?? 'one',
+      overlap: schedule?.overlap ?? 'allow',
       jitter: spanText(schedule?.jitter_ms ?? 0),
       payload: stringifyJson(schedule?.payload ?? {}),
     })),
@@ -61,6 +63,7 @@
       />
       <Field name="time_zone" label="Time zone" required bind:value={form.time_zone} />
       <Field name="missed" label="Missed ticks" options={MISSED} bind:value={form.missed} />
+      <Field name="overlap" label="If the previous job is unfinished" options={OVERLAP} bind:value={form.overlap} />
       <Field
         name="jitter_ms"
         label="Jitter"
@@ -69,7 +72,7 @@
       />
       <Field name="payload" label="Payload" type="lines" rows={5} bind:value={form.payload} />
       <div role="group" aria-label="Next times">
-        <h3>Next times, in its zone</h3>
+        <h3>Next runs, in this time zone</h3>
         {#each next.value?.times ?? [] as { local } (local)}<p class="mono">{local.replace('T', ' ')}</p>{/each}
         {#if next.error}<p class="warn">{message(next.error)}</p>{/if}
       </div>

@@ -15,12 +15,16 @@
   let editing = $state.raw<{ schedule?: Schedule }>();
 
   const columns: Column<Schedule>[] = [
-    { title: 'Schedule', text: ({ id }) => id, href: ({ id }) => link('jobs', { tab: 'runs', schedule: id }) },
-    { title: 'Type', text: ({ type }) => type },
-    { title: 'When', text: ({ cron, time_zone }) => `${cron} (${time_zone})` },
-    { title: 'Next', text: (row) => (row.paused ? 'paused' : second(row.next_ms)), width: 11.5 },
+    { title: 'Schedule', text: ({ id, type }) => (id === type ? id : `${id}, of the type ${type}`), cell: named },
+    { title: 'Cron expression', text: ({ cron, time_zone }) => `${cron} (${time_zone})` },
+    { title: 'Next run', text: (row) => (row.paused ? 'paused' : second(row.next_ms)), width: 11.5 },
+    { title: 'Overlap', text: overlap, width: 10.5 },
     { title: 'Actions', cell: actions, width: 20.5 },
   ];
+
+  function overlap({ overlap = 'allow', last_skipped_ms }: Schedule): string {
+    return overlap === 'skip' && last_skipped_ms ? `skipped ${second(last_skipped_ms).slice(5, 16)}` : overlap;
+  }
 
   async function change(method: string, route: string, done: string) {
     await call(method, route);
@@ -29,6 +33,10 @@
   }
 </script>
 
+{#snippet named({ id, type }: Schedule)}
+  <a href={link('jobs', { tab: 'runs', schedule: id })}>{id}</a>
+  {#if id !== type}<small class="muted">{type}</small>{/if}
+{/snippet}
 {#snippet actions(schedule: Schedule)}
   {@const { id, paused } = schedule}
   {@const own = path`/jobs/schedules/${id}`}

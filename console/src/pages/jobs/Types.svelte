@@ -1,26 +1,38 @@
 <script lang="ts">
-  import { count } from '$lib/format';
+  import { count, duration } from '$lib/format';
   import { call } from '$lib/rest';
   import { link } from '$lib/route.svelte';
   import { Action, Copy, Detail, Field, figure, Table, type Column } from '$ui';
   import { path } from 'synap-client';
-  import { choices, deadLetters, payloadOf, start, type JobType } from './api';
+  import { choices, deadLetters, type JobType } from './api';
+  import RunJob from './RunJob.svelte';
+  import TypeSettings from './TypeSettings.svelte';
 
   let { rows, onchange }: { rows: JobType[]; onchange: () => void } = $props();
 
   const form = $state({ type: '', handler: 'worker', url: '', attempts_max: 3 });
-  let payload = $state('');
   let created = $state.raw<{ type: string; secret?: string }>();
 
+  /** The user's own types come first. */
+  const ordered = $derived(rows.toSorted((a, b) => Number(a.handler === 'builtin') - Number(b.handler === 'builtin')));
+
   const columns: Column<JobType>[] = [
-    { title: 'Type', text: ({ type }) => type, href: ({ type }) => link('jobs', { tab: 'runs', type }) },
-    { title: 'Handler', text: ({ handler, paused }) => handler + (paused ? ', paused' : ''), width: 9 },
+    { title: 'Type', text: (row) => `${row.type} ${limits(row)}`, cell: named },
+    {
+      ...figure('Workers', 6, (row) => row.workers_connected),
+      href: ({ queue }) => link('queues', { name: queue, tab: 'workers' }),
+    },
     { ...figure('Waiting', 6, (row) => row.waiting), href: ({ queue }) => link('queues', { name: queue }) },
     figure('Running', 6, (row) => row.running),
     figure('Completed', 7.5, (row) => row.completed),
     { ...figure('Dead letters', 8, (row) => row.dead_letters), cell: dead },
-    { title: 'Actions', cell: actions, width: 11.5 },
+    { title: 'Actions', cell: actions, width: 14.5 },
   ];
+
+  function limits({ in_flight_max, rate_max, rate_period_ms }: JobType): string {
+    const rate = `${count(rate_max)}${rate_period_ms === 1000 ? '/s' : ` per ${duration(rate_period_ms)}`}`;
+    return [in_flight_max && `${count(in_flight_max)} at once`, rate_max && rate].filter(Boolean).join(', ');
+  }
 
   async function add() {
     const body = { ...form, url: form.handler === 'webhook' ? form.url : undefined };
@@ -36,20 +48,21 @@
   }
 </script>
 
+{#snippet named(row: JobType)}
+  {@const { type, handler, paused } = row}
+  {#if paused}<span class="badge warn">paused</span>{/if}
+  <a href={link('jobs', { tab: 'runs', type })}>{type}</a>
+  {#if handler !== 'worker'}<span class="badge muted">{handler === 'builtin' ? 'built-in' : handler}</span>{/if}
+  <small class="muted">{limits(row)}</small>
+{/snippet}
 {#snippet dead(row: JobType)}
   <a href={deadLetters(row)} class={row.dead_letters ? 'badge bad' : ''}>{count(row.dead_letters)}</a>
 {/snippet}
-{#snippet actions({ type, handler, description }: JobType)}
-  <Action
-    label="Run now"
-    title="Run now: {type}"
-    onopen={() => (payload = '')}
-    run={() => start(path`/jobs/${type}`, { payload: payloadOf(payload) })}
-  >
-    {#if description}<p>{description}</p>{/if}
-    <Field name="payload" label="Payload" type="lines" hint="JSON; it can be empty." bind:value={payload} />
-  </Action>
+{#snippet actions(jobType: JobType)}
+  {@const { type, handler, description } = jobType}
+  <RunJob {type} {description} label="Run now" title="Run now: {type}" />
   {#if handler !== 'builtin'}
+    <TypeSettings {jobType} {onchange} />
     <Action label="Delete" title="Delete the type {type}" danger run={() => remove(type)}>
       <p>This deletes its queue with all jobs, and its history.</p>
     </Action>
@@ -72,7 +85,7 @@
 </div>
 <Table
   label="Types"
-  {rows}
+  rows={ordered}
   {columns}
   key={({ type }) => type}
   empty="No types yet. A type has a queue and a handler."

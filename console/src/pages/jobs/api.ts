@@ -8,6 +8,11 @@ export interface JobType extends Record<'waiting' | 'running' | 'completed' | 'd
   description?: string;
   queue: string;
   paused: boolean;
+  attempts_max: number;
+  in_flight_max?: number;
+  rate_max?: number;
+  rate_period_ms?: number;
+  workers_connected?: number;
 }
 
 export interface Schedule {
@@ -17,6 +22,8 @@ export interface Schedule {
   time_zone: string;
   jitter_ms: number;
   missed: string;
+  overlap?: string;
+  last_skipped_ms?: number;
   paused: boolean;
   payload?: unknown;
   next_ms?: number;
@@ -28,6 +35,7 @@ export interface Run {
   type: string;
   status: string;
   queue: string;
+  message_id?: string;
   attempts: number;
   progress: number;
   created_ms: number;

@@ -5,7 +5,6 @@
   import { Poll } from '$lib/poll.svelte';
   import { route } from '$lib/route.svelte';
   import { Action, Dialog, Payload, Problem, Table, type Column } from '$ui';
-  import { innerHeight } from 'svelte/reactivity/window';
   import { TYPES } from './api';
   import { ttlOf } from './clock';
   import { addition, ElementDraft } from './edits.svelte';
@@ -127,7 +126,6 @@
     rows={elements}
     {columns}
     key={idOf}
-    lines={Math.max(6, Math.floor((innerHeight.current ?? 0) / 36) - 14)}
     empty={poll.value?.next
       ? 'No matches yet. Next continues the scan.'
       : match

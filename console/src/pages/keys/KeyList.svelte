@@ -5,7 +5,6 @@
   import { route } from '$lib/route.svelte';
   import { Problem, Table, type Column } from '$ui';
   import { SvelteMap } from 'svelte/reactivity';
-  import { innerHeight } from 'svelte/reactivity/window';
   import { keyLink } from './address';
   import { lengthOf, scan, type KeyInfo, type KeyQuery } from './api';
   import { ttlOf } from './clock';
@@ -158,7 +157,6 @@
     {columns}
     key={({ name, key }) => `${Boolean(key)} ${name}`}
     selected={({ key }) => key !== undefined && key.name === selected}
-    lines={Math.max(8, Math.floor((innerHeight.current ?? 0) / 36) - 9)}
     empty={!ended
       ? 'No matches yet.'
       : query.pattern === '*' && !query.type

@@ -11,7 +11,7 @@
     file: 'Tail a file',
     command: 'Run a command',
     http: 'Poll a URL',
-    push: 'Name the lines that clients send',
+    push: 'Receive from clients',
   };
   const empty = () => ({
     id: '',
@@ -99,7 +99,7 @@
   {#if 'interval_ms' in own}
     <Field
       name="interval_ms"
-      label="Interval in milliseconds"
+      label="Interval (ms)"
       type="number"
       min={0}
       placeholder="optional"

@@ -50,10 +50,10 @@
   </button>
 {/snippet}
 
-<Table {...table} lines={12} {columns} key={(row) => row} selected={(row) => row === shown} />
+<Table {...table} {columns} key={(row) => row} selected={(row) => row === shown} />
 {#if shown}
   {#key shown}<Detail title="Entry" onclose={() => (shown = undefined)}>
-      <Payload label="The lines of the entry" value={shown.body} />
+      <Payload label="Raw lines" value={shown.body} />
       <Facts facts={facts(shown)} />
     </Detail>{/key}
 {/if}

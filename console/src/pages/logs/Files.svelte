@@ -132,7 +132,7 @@
   key={({ id }) => id}
   empty={search ? 'No file matches.' : 'No files are uploaded yet.'}
 />
-<Cut list={files.value} advice="Search for others." />
+<Cut list={files.value} advice="Search to find more." />
 
 <style>
   h2 {

@@ -81,8 +81,8 @@
   <section class="stack" aria-label="Pattern" tabindex="-1" {@attach (section) => section.focus()}>
     <div class="row">
       <h2><bdi>{name ?? template}</bdi></h2>
-      <a href={recordsLink(project, { pattern: id })}>Show its records</a>
-      <a href={searchLink(project, { pattern_id: id })}>Search in them</a>
+      <a href={recordsLink(project, { pattern: id })}>Show records</a>
+      <a href={searchLink(project, { pattern_id: id })}>Search records</a>
       <Action
         label="Edit"
         title="Edit the pattern"
@@ -93,9 +93,9 @@
         <Field name="name" label="Name" bind:value={form.name} />
         <Field
           name="ignored"
-          label="Ignore it"
+          label="Ignore this pattern"
           type="checkbox"
-          hint="It leaves the list. Its lines are still stored and counted."
+          hint="Hides it from the list. Its lines are still stored and counted."
           bind:value={form.ignored}
         />
       </Action>

@@ -40,7 +40,7 @@
       href: (row) => route.with({ pattern: row.id }),
       mono: true,
     },
-    { title: 'Category, confidence', cell: verdict, width: 12 },
+    { title: 'Category (confidence)', cell: verdict, width: 13 },
     { title: 'Severity', cell: classSeverity, width: 6 },
     { title: 'Last seen', text: (row) => second(row.last_seen_ms).slice(0, 16), width: 10 },
   ];
@@ -87,7 +87,7 @@
     ? 'No pattern matches.'
     : 'No patterns yet. They are found as lines arrive.'}
 />
-<Cut list={patterns.value} advice="Search for others." />
+<Cut list={patterns.value} advice="Search to find more." />
 {#if editsRules}
   <Rules project={id} onsaved={rulesSaved} onclose={() => (editsRules = false)} />
 {/if}

@@ -1,15 +1,15 @@
 <script lang="ts">
   import { Poll } from '$lib/poll.svelte';
   import { link, route } from '$lib/route.svelte';
-  import { Action, Heading, Problem, Tabs } from '$ui';
+  import { Action, Heading, Problem } from '$ui';
   import { path } from 'synap-client';
   import { call, type Project } from './api';
+  import Navigation from './Navigation.svelte';
   import Settings from './Settings.svelte';
   import { TABS } from './tabs';
 
   let { id }: { id: string } = $props();
 
-  const titles = Object.fromEntries(Object.entries(TABS).map(([name, { title }]) => [name, title]));
   const current = $derived(Object.keys(TABS).find((name) => name === route.get('tab')) ?? 'tail');
   const Tab = $derived(TABS[current]?.component);
   const project = new Poll((signal) => call<Project>('GET', path`/${id}`, { signal }), 10_000);
@@ -32,6 +32,6 @@
 </Heading>
 <Problem error={project.error} />
 {#if project.value}
-  <Tabs tabs={titles} {current} keep={{ name: id }} />
+  <Navigation project={id} {current} />
   <Tab {id} project={project.value} />
 {/if}

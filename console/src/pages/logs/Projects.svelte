@@ -61,4 +61,4 @@
     ? 'No project matches.'
     : 'A project holds logs that belong together. Create one, and then upload a file or add a source.'}
 />
-<Cut list={projects.value} advice="Search for others." />
+<Cut list={projects.value} advice="Search to find more." />

@@ -44,15 +44,21 @@
 
 <div class="row">
   <div class="choice">
-    <label for={id}>Time</label>
+    <label for={id}>Time range</label>
     <select {id} bind:value={() => last, (chosen) => choose({ last_ms: Number(chosen) || undefined })}>
       {#if !(last in LAST)}<option value={last}>{title(current)}</option>{/if}
       {#each Object.entries(LAST) as [value, name] (value)}<option {value}>{name}</option>{/each}
     </select>
   </div>
-  <Action label="From, to" title="From, to: choose a range" submit="Apply" onopen={fill} run={apply}>
-    <Field name="from" label="From" placeholder="2026-01-31 14:05" hint="Empty: no limit." bind:value={form.from} />
-    <Field name="to" label="To" hint="In the browser's time zone, or end a time with Z." bind:value={form.to} />
+  <Action label="Custom range" submit="Apply" onopen={fill} run={apply}>
+    <Field
+      name="from"
+      label="From"
+      placeholder="2026-01-31 14:05"
+      hint="Leave it empty for no limit."
+      bind:value={form.from}
+    />
+    <Field name="to" label="To" hint="Local time. Add Z for UTC." bind:value={form.to} />
   </Action>
 </div>
 

@@ -37,7 +37,7 @@
   const columns: Column<Source>[] = [
     { title: 'Source', text: ({ id }) => id, href: ({ id }) => recordsLink(project, { source: id }), width: 8 },
     { title: 'State', cell: state, sort: (row) => row.state, width: 6 },
-    { title: 'Reads', text: (row) => `${row.type} ${row.port ?? row.path ?? row.command ?? row.url ?? ''}` },
+    { title: 'Input', text: (row) => `${row.type} ${row.port ?? row.path ?? row.command ?? row.url ?? ''}` },
     figure('Lines', 7, ({ lines }) => lines),
     { title: 'Last active', text: ({ last_ms }) => second(last_ms), width: 11.5 },
     { title: 'Problems', text: ({ problems }) => summary(problems), width: 8 },
@@ -83,7 +83,7 @@
   key={({ id }) => id}
   empty={search ? 'No source matches.' : 'No sources yet. A source listens for syslog, follows a file, or polls a URL.'}
 />
-<Cut list={sources.value} advice="Search for others." />
+<Cut list={sources.value} advice="Search to find more." />
 <p class="muted">Programs need no source to send lines over HTTP: <code>curl {address} --data-binary @app.log</code></p>
 
 <style>

@@ -1,10 +1,10 @@
 <script lang="ts">
-  import { bytes, count, duration, percent, plural, rate, time } from '$lib/format';
-  import { History, perSecond } from '$lib/history.svelte';
+  import { bytes, count, duration, percent, plural, time } from '$lib/format';
   import { Poll } from '$lib/poll.svelte';
   import { Chart, Facts, figure, Problem, Table, type Column, type Fact } from '$ui';
   import { path } from 'synap-client';
   import { call, recordsLink, summary, type Counts, type Processed } from './api';
+  import type { Histogram } from './search/query';
   import type { TabProps } from './tabs';
 
   type Sender = Processed & { source: string; last_ms: number };
@@ -23,15 +23,11 @@
 
   let { id, project }: TabProps = $props();
 
-  const history = new History(1);
-  let before: { lines: number; atMs: number } | undefined;
-  const statistics = new Poll(async (signal) => {
-    const found = await call<Statistics>('GET', path`/${id}/streaming/stats`, { signal });
-    const atMs = performance.now();
-    if (before) history.add([perSecond(found.lines, before.lines, atMs - before.atMs)]);
-    before = { lines: found.lines, atMs };
-    return found;
-  });
+  const statistics = new Poll((signal) => call<Statistics>('GET', path`/${id}/streaming/stats`, { signal }));
+  const histogram = new Poll(
+    (signal) => call<Histogram>('GET', path`/${id}/search/histogram`, { query: { last_ms: 3_600_000 }, signal }),
+    10_000,
+  );
 
   const columns: Column<Sender>[] = [
     { title: 'Source or file', text: ({ source }) => source, href: ({ source }) => recordsLink(id, { source }) },
@@ -45,7 +41,7 @@
     const { backlog, records, problems } = all;
     const limit = project.retention_bytes;
     const stored = [
-      limit ? `of ${bytes(limit)}` : project.memory_bytes ? '' : 'without a limit',
+      limit ? `of ${bytes(limit)}` : project.memory_bytes ? '' : 'no limit',
       project.memory_bytes ? `${bytes(records.sealed_bytes ?? 0)} on disk` : '',
       project.evicted_ms ? `retention cut short by logs.history_bytes_max at ${time(project.evicted_ms)}` : '',
     ];
@@ -67,7 +63,7 @@
   }
 </script>
 
-<Problem error={statistics.error} />
+<Problem error={statistics.error ?? histogram.error} />
 {#if statistics.value}
   {@const { backlog, sources, source_count } = statistics.value}
   {#if backlog.bytes > backlog.bytes_max}
@@ -76,9 +72,18 @@
     </p>
   {/if}
   <Facts tiles facts={facts(statistics.value)} />
-  <Chart title="Processed lines" lines={['lines']} columns={history.columns} format={rate} />
+  {#if histogram.value}
+    {@const { buckets, step_ms, total } = histogram.value}
+    <Chart
+      title="Records per {duration(step_ms)} in the last hour"
+      lines={['records']}
+      columns={[buckets.map(({ start_ms }) => (start_ms + step_ms / 2) / 1000), buckets.map((each) => each.count)]}
+      totals={[total]}
+      bars
+    />
+  {/if}
   <Table label="Sources and files" rows={sources} {columns} key={({ source }) => source} empty="No lines yet." />
   {#if source_count > sources.length}
-    <p class="muted">The {count(sources.length)} of {count(source_count)} that were active last are shown.</p>
+    <p class="muted">Showing the {count(sources.length)} most recently active of {count(source_count)}.</p>
   {/if}
 {/if}

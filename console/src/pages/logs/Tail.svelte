@@ -70,9 +70,9 @@
 <Filter
   fields={[
     { name: 'level', label: 'Level', options: LEVEL_CHOICES },
-    { name: 'search', label: 'Text', placeholder: 'all these words' },
-    { name: 'source', label: 'Source', placeholder: 'id of a source or file' },
-    { name: 'pattern', label: 'Pattern', placeholder: 'id of a pattern' },
+    { name: 'search', label: 'Text', placeholder: 'words to match' },
+    { name: 'source', label: 'Source', placeholder: 'source or file id' },
+    { name: 'pattern', label: 'Pattern', placeholder: 'pattern id' },
   ]}
 />
 <Problem {error} />
@@ -86,9 +86,9 @@
   {#if error}
     <button onclick={() => attempts++}>Start again</button>
   {:else}
-    <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Continue' : 'Pause'}</button>
+    <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Resume' : 'Pause'}</button>
     <span class="muted">
-      {feed.paused ? `Paused; ${plural(feed.waiting, 'record')} since then.` : 'Live, the newest first.'}
+      {feed.paused ? `Paused; ${plural(feed.waiting, 'record')} since then.` : 'Live, newest first.'}
       {#if start?.hasOlder || feed.dropped > 0}Only the latest {count(feed.rows.length)} are shown.{/if}
     </span>
   {/if}
@@ -100,5 +100,5 @@
   more={(record) => recordFacts(id, record)}
   empty={level || search || source || pattern
     ? 'No record matches yet.'
-    : 'No records yet. Upload a log under Files, or see Sources for how to send lines.'}
+    : 'No records yet. Under Ingest, upload a file or add a source.'}
 />

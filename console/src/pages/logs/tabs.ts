@@ -23,21 +23,33 @@ export interface TabProps {
   project: Project;
 }
 
-/** The tabs of a project, by their name in the address. */
-export const TABS: Record<string, { title: string; component: Component<TabProps> }> = {
-  tail: { title: 'Live tail', component: Tail },
-  search: { title: 'Search', component: Search },
-  patterns: { title: 'Patterns', component: Patterns },
-  anomalies: { title: 'Anomalies', component: Anomalies },
-  correlations: { title: 'Correlations', component: Correlations },
-  timeline: { title: 'Timeline', component: Timeline },
-  analyses: { title: 'Analyses', component: Analyses },
-  assistant: { title: 'Assistant', component: Assistant },
-  knowledge: { title: 'Knowledge', component: Knowledge },
-  alerts: { title: 'Alerts', component: Alerts },
-  tickets: { title: 'Tickets', component: Tickets },
-  sources: { title: 'Sources', component: Sources },
-  files: { title: 'Files', component: Files },
-  formats: { title: 'Formats', component: Formats },
-  statistics: { title: 'Statistics', component: Statistics },
+type Tabs = Record<string, { title: string; component: Component<TabProps> }>;
+
+/** The tabs of each task, by their name in the address. */
+export const TASKS: Record<string, Tabs> = {
+  Explore: {
+    tail: { title: 'Live tail', component: Tail },
+    search: { title: 'Search', component: Search },
+    patterns: { title: 'Patterns', component: Patterns },
+  },
+  Investigate: {
+    anomalies: { title: 'Anomalies', component: Anomalies },
+    correlations: { title: 'Correlations', component: Correlations },
+    timeline: { title: 'Timeline', component: Timeline },
+    analyses: { title: 'Analyses', component: Analyses },
+    assistant: { title: 'Assistant', component: Assistant },
+  },
+  Respond: {
+    alerts: { title: 'Alerts', component: Alerts },
+    tickets: { title: 'Tickets', component: Tickets },
+    knowledge: { title: 'Knowledge', component: Knowledge },
+  },
+  Ingest: {
+    sources: { title: 'Sources', component: Sources },
+    files: { title: 'Files', component: Files },
+    formats: { title: 'Formats', component: Formats },
+    statistics: { title: 'Statistics', component: Statistics },
+  },
 };
+
+export const TABS: Tabs = Object.assign({}, ...Object.values(TASKS));

@@ -88,7 +88,7 @@
     <section class="stack" aria-label="Result" tabindex="-1" {@attach (result) => result.focus()}>
       <div>
         <h3>{count(tokens)} of {count(budget)} tokens, tier {meta['io.synap/tier']}</h3>
-        <progress aria-label="Tokens of the budget" max={budget} value={tokens}></progress>
+        <progress aria-label="Token budget used" max={budget} value={tokens}></progress>
         <small class="muted">This is a conservative estimate. The assistant reads the view Text.</small>
       </div>
       <Payload label="Answer" value={text} />

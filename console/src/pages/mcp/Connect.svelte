@@ -8,8 +8,8 @@
   let { endpoint }: { endpoint: string } = $props();
 
   const FIELDS: { name: string; label: string; options: Record<string, string> }[] = [
-    { name: 'tools', label: 'Tools for', options: { '': 'Everything', logs: 'Logs', data: 'Keys, queues and rooms' } },
-    { name: 'read_only', label: 'Tools that', options: { '': 'Read and write', true: 'Only read' } },
+    { name: 'tools', label: 'Scope', options: { '': 'Everything', logs: 'Logs', data: 'Keys, queues and rooms' } },
+    { name: 'read_only', label: 'Access', options: { '': 'Read and write', true: 'Read only' } },
   ];
 
   const url = $derived.by(() => {

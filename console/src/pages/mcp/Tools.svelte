@@ -33,7 +33,7 @@
   {columns}
   key={({ name }) => name}
   selected={({ name }) => name === chosen}
-  lines={tool ? 4 : 15}
+  lines={tool && 4}
   empty={filter ? 'No tool matches.' : 'Your permissions allow no tool.'}
 />
 {#if tool}

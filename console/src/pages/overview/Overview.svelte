@@ -1,17 +1,28 @@
 <script lang="ts">
   import { bytes, count, duration, plural, rate } from '$lib/format';
+  import { columnsOf, PAST, type Samples } from '$lib/history.svelte';
   import { internalObjects } from '$lib/internal.svelte';
   import { monitor } from '$lib/monitor.svelte';
+  import { Poll } from '$lib/poll.svelte';
+  import { call } from '$lib/rest';
   import { link } from '$lib/route.svelte';
   import type { Labels, Scrape } from '$lib/scrape';
-  import { Chart, Facts, Heading, ShowInternal, type Fact } from '$ui';
+  import { Chart, Facts, Heading, Problem, ShowInternal, type Fact } from '$ui';
+  import { SynapError } from 'synap-client';
+  import AlertList from './AlertList.svelte';
   import { alertsOf, isInternalSeries } from './alerts';
   import { charts, THROUGHPUT } from './charts';
 
-  const ALERTS_SHOWN_MAX = 6;
   const { health, metrics } = $derived(monitor);
-  const all = $derived(metrics ? alertsOf(metrics, Date.now()) : []);
-  const alerts = $derived(all.filter(({ internal }) => internalObjects.shown || !internal));
+  const mayAsk = $derived(metrics !== undefined);
+  const summary = new Poll(
+    async (signal) => (mayAsk ? call<{ charts: Samples }>('GET', '/metrics/summary', { query: PAST, signal }) : null),
+    5000,
+  );
+  const samples = $derived(summary.value?.charts);
+  const operations = $derived(
+    Object.values(THROUGHPUT).reduce((sum, name) => sum + (samples?.lines[name]?.at(-1) ?? NaN), 0),
+  );
 
   const isShown = (labels: Labels) => internalObjects.shown || !isInternalSeries(labels);
 
@@ -30,7 +41,7 @@
     const memoryMax = metrics.sum('kv_memory_bytes', { type: 'max' });
     const snapshot = metrics.sum('snapshot_last_success_timestamp_seconds');
     return [
-      { name: 'Operations', value: rate(Object.values(THROUGHPUT).reduce((sum, line) => sum + line(metrics), 0)) },
+      { name: 'Operations', value: rate(operations) },
       { name: 'Keys', value: count(metrics.sum('kv_keys_total')), href: link('keys') },
       {
         name: 'Messages',
@@ -42,7 +53,7 @@
       {
         name: 'Memory',
         value: bytes(metrics.sum('kv_memory_bytes', { type: 'used' })),
-        note: memoryMax > 0 ? `of ${bytes(memoryMax)}` : 'without a limit',
+        note: memoryMax > 0 ? `of ${bytes(memoryMax)}` : 'no limit',
       },
       {
         name: 'WAL size',
@@ -64,28 +75,15 @@
 
 {#if health?.reason}<p class="banner bad">{health.reason}</p>{/if}
 {#if metrics}
-  <section class="stack" aria-label="Alerts">
-    {#each alerts.slice(0, ALERTS_SHOWN_MAX) as { name, critical, text, page }, at (at)}
-      <p class="banner row {critical ? 'bad' : 'warn'}">
-        {#if page}<a href={link(...page)}>{text}</a>{:else}<span>{text}</span>{/if}
-        <small>{critical ? 'critical' : 'warning'}: {name}</small>
-      </p>
-    {/each}
-    {#if all.length === 0}<p class="good">No alerts.</p>{/if}
-    {#if alerts.length > ALERTS_SHOWN_MAX}<p>And {plural(alerts.length - ALERTS_SHOWN_MAX, 'further alert')}.</p>{/if}
-    {#if all.length > alerts.length}
-      <p class="warn">
-        Internal rooms and queues have {plural(all.length - alerts.length, 'alert')}. <i>Show internal</i> lists them.
-      </p>
-    {/if}
-  </section>
+  <AlertList all={alertsOf(metrics, Date.now())} />
   <Facts tiles facts={facts(metrics)} />
   {#if role(metrics).value === 'follower'}
     <p class="muted">A follower forwards commands to the leader, whose overview has their throughput and latency.</p>
   {/if}
+  {#if summary.error instanceof SynapError && summary.error.status}<Problem error={summary.error} />{/if}
   <div class="columns">
-    {#each charts as { title, lines, format, history } (title)}
-      <Chart {title} {lines} {format} columns={history.columns} />
+    {#each charts as { title, lines, format } (title)}
+      <Chart {title} {format} lines={Object.keys(lines)} columns={columnsOf(samples, Object.values(lines))} />
     {/each}
   </div>
 {:else if !monitor.hasMetrics}
@@ -93,12 +91,3 @@
 {:else if !monitor.mayReadMetrics}
   <p>The overview needs the permission <code>admin=read</code>. The other pages show what you may read.</p>
 {/if}
-
-<style>
-  section {
-    gap: 0.4rem;
-  }
-  small {
-    margin-left: auto;
-  }
-</style>

@@ -1,5 +1,5 @@
 import { count, duration, percent, plural } from '$lib/format';
-import { isInternalName } from '$lib/names';
+import { isInternalName, jobTypeOf } from '$lib/names';
 import type { Labels, Scrape } from '$lib/scrape';
 
 /** A condition that holds at this moment. Its name is that of the alert for Prometheus, and of its part of the runbook. */
@@ -15,6 +15,8 @@ export interface Alert {
 
 /** Whether a series is about one of the server's own rooms or queues. */
 export const isInternalSeries = ({ queue, room }: Labels) => isInternalName(queue, 'queue') || isInternalName(room);
+
+const queueTitle = (name?: string) => (jobTypeOf(name) ? `job type ${jobTypeOf(name)}` : `queue ${name}`);
 
 export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
   const alerts: Alert[] = [];
@@ -80,14 +82,14 @@ export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
   each('queue_dlq_messages', above(0), (dead, labels) =>
     warning(
       'DeadLetters',
-      `The queue ${labels.queue} has ${plural(dead, 'dead letter')}.`,
+      `The ${queueTitle(labels.queue)} has ${plural(dead, 'dead letter')}.`,
       queue(labels.queue, 'dead'),
     ),
   );
   each('queue_oldest_message_age_seconds', above(300), (age, labels) =>
     warning(
       'ConsumersBehind',
-      `A message in the queue ${labels.queue} has waited for ${duration(1000 * age)}.`,
+      `A message of the ${queueTitle(labels.queue)} has waited for ${duration(1000 * age)}.`,
       queue(labels.queue),
     ),
   );

@@ -1,57 +1,36 @@
 import { bytes, count, duration, rate } from '$lib/format';
-import { History } from '$lib/history.svelte';
-import { monitor } from '$lib/monitor.svelte';
-import type { Labels, Scrape } from '$lib/scrape';
+import type { Line } from '$lib/history.svelte';
 
-type Lines = Record<string, (metrics: Scrape) => number>;
-
-/** The charts collect their points on every page of the console. */
-function chart(title: string, format: typeof count, lines: Lines) {
-  const history = new History(Object.keys(lines).length);
-  monitor.listen((metrics) => history.add(Object.values(lines).map((line) => line(metrics))));
-  return { title, format, lines: Object.keys(lines), history };
-}
-
-/** These operations can wait for messages, so their duration says nothing about the server. */
-const WAITING = /receive|consume|read|fetch|poll/;
-const doesNotWait = ({ operation = '' }: Labels) => !WAITING.test(operation);
-const p99 = (name: string) => (metrics: Scrape) =>
-  1000 * metrics.quantile(0.99, `${name}_duration_seconds`, doesNotWait);
-const memory = (metrics: Scrape, type: string) => metrics.sum('kv_memory_bytes', { type });
-
-export const THROUGHPUT: Lines = {
-  keys: (metrics) => metrics.rate('kv_operations_total'),
-  queues: (metrics) => metrics.rate('queue_operations_total'),
-  'rooms and topics': (metrics) => metrics.rate('stream_operations_total') + metrics.rate('topic_operations_total'),
-  'pub/sub': (metrics) => metrics.rate('pubsub_operations_total'),
-  'log lines': (metrics) => metrics.rate('logs_received_lines_total'),
+/** The name of each line of the server's samples, by its legend. */
+export const THROUGHPUT = {
+  keys: 'key_operations_per_second',
+  queues: 'queue_operations_per_second',
+  'rooms and topics': 'room_operations_per_second',
+  'pub/sub': 'pubsub_operations_per_second',
+  'log lines': 'log_lines_per_second',
 };
+
+const chart = (title: string, format: typeof count, lines: Record<string, Line>) => ({ title, format, lines });
 
 export const charts = [
   chart('Throughput', rate, THROUGHPUT),
   chart('Latency, 99th percentile', duration, {
-    keys: p99('kv_operation'),
-    queues: p99('queue_operation'),
-    rooms: p99('stream_operation'),
-    topics: p99('topic_operation'),
+    keys: 'key_p99_ms',
+    queues: 'queue_p99_ms',
+    rooms: 'room_p99_ms',
+    topics: 'topic_p99_ms',
   }),
   chart('Data memory', bytes, {
-    keys: (metrics) => memory(metrics, 'used') - memory(metrics, 'messages'),
-    queues: (metrics) => metrics.sum('queue_memory_bytes'),
-    'rooms and groups': (metrics) => Math.max(0, memory(metrics, 'messages') - metrics.sum('queue_memory_bytes')),
+    keys: (value) => value('used_bytes') - value('messages_bytes'),
+    queues: 'queues_bytes',
+    'rooms and groups': (value) => Math.max(0, value('messages_bytes') - value('queues_bytes')),
   }),
   chart('Connections', count, {
-    HTTP: (metrics) => metrics.sum('http_connections'),
-    'Redis protocol': (metrics) => metrics.sum('resp_connections'),
-    WebSocket: (metrics) => metrics.sum('websocket_connections_active'),
-    SSE: (metrics) => metrics.sum('sse_connections_active'),
+    HTTP: 'http_connections',
+    'Redis protocol': 'resp_connections',
+    WebSocket: 'websocket_connections',
+    SSE: 'sse_connections',
   }),
-  chart('Fsync latency', duration, {
-    median: (metrics) => 1000 * metrics.quantile(0.5, 'log_fsync_duration_seconds'),
-    '99th percentile': p99('log_fsync'),
-  }),
-  chart('Process memory', bytes, {
-    resident: (metrics) => metrics.sum('process_memory_bytes', { type: 'resident' }),
-    heap: (metrics) => metrics.sum('process_memory_bytes', { type: 'heap_used' }),
-  }),
+  chart('Fsync latency', duration, { median: 'fsync_p50_ms', '99th percentile': 'fsync_p99_ms' }),
+  chart('Process memory', bytes, { resident: 'resident_bytes', heap: 'heap_used_bytes' }),
 ];

@@ -71,7 +71,7 @@
   <Action label="Start a benchmark" submit="Start" primary run={start}>
     <p>Each client keeps a core busy. The benchmark writes under names of its own, and removes them afterwards.</p>
     <Field name="families" label="Family" options={FAMILIES} bind:value={form.family} />
-    <Field name="duration_ms" label="Time for each operation" required bind:value={form.time} />
+    <Field name="duration_ms" label="Duration per operation" required bind:value={form.time} />
     <Field name="clients" label="Clients" type="number" min="1" max="8" bind:value={form.clients} />
     <Field
       name="value_bytes"

@@ -16,7 +16,7 @@
     { title: 'Type', text: (row) => row.type, width: 7 },
     figure('Value or sum', 8.5, (row) => row.value),
     figure('Count', 7, (row) => row.count),
-    { title: 'Meaning', text: (row) => row.help },
+    { title: 'Description', text: (row) => row.help },
   ];
 </script>
 

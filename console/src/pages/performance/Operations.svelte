@@ -112,4 +112,10 @@
     <span class="muted">The metrics cover the last {duration(overview.value.window_ms)} of this server.</span>
   </div>
 {/if}
-<Table label="Operations" {rows} {columns} key={(row) => row.operation} empty="No such operation has run lately." />
+<Table
+  label="Operations"
+  {rows}
+  {columns}
+  key={(row) => row.operation}
+  empty="No matching operation has run recently."
+/>

@@ -42,7 +42,6 @@
   rows={poll.value?.channels}
   {columns}
   key={({ name }) => name}
-  lines={12}
   empty={filter
     ? 'No channel matches this name.'
     : 'A channel exists while it has subscribers. Start the monitor, then publish a message.'}

@@ -2,7 +2,7 @@
   import { count, plural } from '$lib/format';
   import { route } from '$lib/route.svelte';
   import { Action, Field } from '$ui';
-  import { ask, REASONS, type Stats } from './api';
+  import { ask, REASONS, titleOf, type Stats } from './api';
   import Messages from './Messages.svelte';
 
   let { queue, stats, onchange }: { queue: string; stats: Stats; onchange: () => Promise<void> } = $props();
@@ -67,7 +67,7 @@
         This puts {filtered
           ? 'the dead letters that match the filter, on all pages,'
           : plural(stats.dead_letters, 'dead letter')}
-        back into {queue}.
+        back into {titleOf(queue)}.
       </p>
       <Field
         name="rate_per_second"
@@ -81,12 +81,13 @@
     </Action>
     {#if !filtered}
       <Action danger label="Delete all" run={purge}>
-        <p>This deletes {plural(stats.dead_letters, 'dead letter')} from {queue} permanently.</p>
+        <p>This deletes {plural(stats.dead_letters, 'dead letter')} from {titleOf(queue)} permanently.</p>
       </Action>
     {/if}
   {/if}
 </div>
 <Messages
+  dead
   {queue}
   {filter}
   {onchange}

@@ -1,19 +1,21 @@
 <!-- @component A message in any state, with its history. -->
 <script lang="ts">
   import { count, time } from '$lib/format';
-  import { nameOf } from '$lib/names';
+  import { jobTypeOf, nameOf } from '$lib/names';
   import { Poll } from '$lib/poll.svelte';
-  import { route } from '$lib/route.svelte';
+  import { link, route } from '$lib/route.svelte';
   import { Action, Detail, Facts, Problem, type Fact } from '$ui';
-  import { SynapError } from 'synap-client';
-  import { ask, REASONS, STATES, type Stored } from './api';
+  import { parseJson, SynapError } from 'synap-client';
+  import RunJob from '../jobs/RunJob.svelte';
+  import { ask, discard, promote, REASONS, STATES, titleOf, type Outcome, type Stored } from './api';
   import Content from './Content.svelte';
+  import Publish from './Publish.svelte';
 
   let { queue, id, listed, onchange }: { queue: string; id: string; listed?: Stored; onchange: () => Promise<void> } =
     $props();
 
   /** A payload can be large, so the message is read again only when its row changes. */
-  const revision = $derived(`${listed?.state} ${listed?.deliveries_total}`);
+  const revision = $derived(`${listed?.state} ${listed?.deliveries_total} ${listed?.due_ms}`);
   const poll = new Poll(async (signal) => {
     void revision;
     try {
@@ -23,32 +25,52 @@
       throw error;
     }
   }, Infinity);
+  const jobType = $derived(jobTypeOf(queue));
   const close = () => route.replace({ id: undefined });
 
-  async function redrive() {
-    const { results } = await ask<{ results: { error?: string }[] }>(queue, 'redrive', { ids: [id] });
+  const redrive = async () => done(await ask(queue, 'redrive', { ids: [id] }), 'is back in the queue');
+  const remove = async () => done(await discard(queue, [id]), 'is deleted');
+
+  async function changed() {
+    await Promise.all([onchange(), poll.refresh()]);
+  }
+
+  /** A client can also publish any bytes to the queue of a job type. */
+  function jobOf({ payload = '' }: Stored): { payload?: unknown; correlation_id?: string } | undefined {
+    try {
+      const job = parseJson(payload);
+      return job instanceof Object && 'payload' in job ? job : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async function done({ results }: Outcome, what: string) {
     if (results[0]?.error) throw new Error(results[0].error);
-    return done('is back in the queue');
-  }
-
-  async function remove() {
-    await ask(queue, 'remove', { id });
-    return done('is deleted');
-  }
-
-  async function done(what: string) {
     const text = `Message ${id} ${what}.`;
     close();
     await onchange();
     return text;
   }
 
-  function facts({ state, reason = '', error, error_base64, deliveries_total, deaths = 0 }: Stored): Fact[] {
+  function facts({
+    state,
+    reason = '',
+    error,
+    error_base64,
+    deliveries_total,
+    deaths = 0,
+    due_ms,
+    headers,
+  }: Stored): Fact[] {
+    const run = (jobType && headers.job_id) || '';
     return [
       { name: 'State', value: STATES[state], note: state === 'dead' ? `(${REASONS[reason] ?? reason})` : undefined },
+      { name: 'Due', value: due_ms ? time(due_ms) : '' },
+      { name: 'Run', value: run, href: link('jobs', { tab: 'runs', run }) },
       { name: 'Last error', value: nameOf(error, error_base64) },
       { name: 'Deliveries', value: count(deliveries_total) },
-      { name: 'Deaths', value: deaths > 1 ? count(deaths) : '' },
+      { name: 'Times dead-lettered', value: deaths > 1 ? count(deaths) : '' },
     ];
   }
 </script>
@@ -56,15 +78,26 @@
 <Detail title="Message {id}" onclose={close}>
   <Problem error={poll.error} />
   {#if poll.value}
-    {@const { state, history = [] } = poll.value}
+    {@const { state, due_ms, history = [] } = poll.value}
+    {@const job = jobType && jobOf(poll.value)}
     {#if state === 'dead'}
       <div class="row">
         <Action primary label="Redrive" title="Redrive message {id}" run={redrive} />
+        {#if jobType && job}
+          <RunJob
+            type={jobType}
+            original={job}
+            label="Edit and run a copy"
+            description="This starts another job. The dead letter stays until you delete it."
+          />
+        {:else}<Publish {queue} original={poll.value} {onchange} />{/if}
         <Action danger label="Delete" title="Delete message {id}" run={remove}>
-          <p>This deletes the dead letter from {queue} permanently.</p>
+          <p>This deletes the dead letter from {titleOf(queue)} permanently.</p>
         </Action>
         <span class="muted">A redrive puts the message back into the queue.</span>
       </div>
+    {:else if due_ms}
+      <div><Action primary label="Deliver now" run={() => promote(queue, id, changed)} /></div>
     {/if}
     <Content message={poll.value} facts={facts(poll.value)} />
     {#if history.length > 0}

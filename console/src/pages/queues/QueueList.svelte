@@ -1,12 +1,12 @@
 <script lang="ts">
   import { count, duration, plural, rate } from '$lib/format';
   import { perSecond } from '$lib/history.svelte';
-  import { nameOf } from '$lib/names';
+  import { jobTypeOf, nameOf } from '$lib/names';
   import { Poll } from '$lib/poll.svelte';
   import { link, route } from '$lib/route.svelte';
   import { synap } from '$lib/session.svelte';
   import { Action, Field, figure, Filter, Heading, Problem, ShowInternal, Table, type Column } from '$ui';
-  import { listQueues, matching, QUEUES_MAX, type Listed } from './api';
+  import { listQueues, matching, QUEUES_MAX, titleOf, type Listed } from './api';
   import Setting, { SETTINGS } from './Setting.svelte';
 
   type Row = Listed & { publishRate: number; ackRate: number };
@@ -33,20 +33,22 @@
   }
 
   const columns: Column<Row>[] = [
-    { title: 'Queue', text: ({ name }) => name, cell: named, sort: ({ name }) => name },
+    { title: 'Queue', text: ({ name }) => titleOf(name), cell: named, sort: ({ name }) => titleOf(name) },
     figure('Depth', 6.5, (row) => row.depth),
     { ...figure<Row>('Dead letters', 8.5, (row) => row.dead_letters), cell: dead },
     figure('In flight', 6.5, (row) => row.in_flight),
-    figure('Oldest', 6.5, (row) => (row.ready > 0 ? row.oldest_ready_age_ms : NaN), duration),
+    figure('Workers', 6.5, (row) => row.workers_connected),
+    figure('Oldest ready', 8.5, (row) => (row.ready > 0 ? row.oldest_ready_age_ms : NaN), duration),
     figure('Published', 7.5, (row) => row.publishRate, rate),
     figure('Acked', 6, (row) => row.ackRate, rate),
   ];
 </script>
 
 {#snippet named({ name, paused, internal }: Row)}
-  {#if internal}<span class="badge">internal</span>{/if}
+  {#if jobTypeOf(name)}<span class="badge muted">job type</span>
+  {:else if internal}<span class="badge">internal</span>{/if}
   {#if paused}<span class="badge warn">paused</span>{/if}
-  <a href={link('queues', { name })}>{name || '(empty)'}</a>
+  <a href={link('queues', { name })}>{titleOf(name)}</a>
 {/snippet}
 {#snippet dead({ name, dead_letters }: Row)}
   {#if dead_letters > 0}<a class="badge bad" href={link('queues', { name, tab: 'dead' })}>

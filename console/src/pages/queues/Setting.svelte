@@ -30,7 +30,16 @@
         max: INT_MAX,
       },
     },
-    Limits: {
+    'Limits across all workers': {
+      in_flight_max: {
+        label: 'Max in flight',
+        hint: 'How many messages all workers together may hold; 0: no limit.',
+        max: INT_MAX,
+      },
+      rate_max: { label: 'Rate limit', hint: 'The most deliveries in any rate period; 0: no limit.', max: INT_MAX },
+      rate_period_ms: millis('Rate period', 'The period of the rate limit.', 1),
+    },
+    'Size and retention': {
       message_ttl_ms: millis('TTL', 'An older message becomes a dead letter; 0: no limit.'),
       dedup_window_ms: millis('Deduplication window', 'How long a deduplication id is remembered.'),
       dead_letters_max: {
@@ -38,7 +47,7 @@
         hint: 'The oldest are deleted first. 0 keeps none.',
         max: INT_MAX,
       },
-      dead_letter_retention_ms: millis('Retention of dead letters', 'Older ones are deleted; 0: no limit.'),
+      dead_letter_retention_ms: millis('Dead letter retention', 'Older ones are deleted; 0: no limit.'),
       max_depth: { label: 'Max depth', hint: '0: no limit.' },
       max_bytes: { label: 'Max bytes', hint: '0: no limit.' },
     },

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { jobTypeOf } from '$lib/names';
   import { Field, Form } from '$ui';
   import { ask, type Stats } from './api';
   import Setting, { SETTINGS } from './Setting.svelte';
@@ -21,14 +22,16 @@
 </script>
 
 <Form submit="Save" run={save}>
+  {#if jobTypeOf(queue)}<p class="muted">Permissions and the API name this queue <code>{queue}</code>.</p>{/if}
   <div class="columns">
     {#each Object.entries(SETTINGS) as [title, group] (title)}
       <section class="card stack">
         <h2>{title}</h2>
-        {#each Object.entries(group) as [name, described] (name)}
+        <!-- A server of version 1.1 has no limits across workers. -->
+        {#each Object.entries(group).filter(([name]) => name in settings) as [name, described] (name)}
           <Setting {name} {...described} bind:value={() => shown(name), (value) => (edited[name] = value)} />
         {/each}
-        {#if title === 'Limits'}
+        {#if title === 'Size and retention'}
           <Field
             name="overflow"
             label="Overflow policy"
@@ -43,3 +46,9 @@
     <p class="banner warn">Dead letters above these limits are deleted when you save.</p>
   {/if}
 </Form>
+
+<style>
+  .columns {
+    grid-template-columns: repeat(auto-fit, minmax(min(18rem, 100%), 1fr));
+  }
+</style>

@@ -1,14 +1,17 @@
+import { duration } from '$lib/format';
+import type { Samples } from '$lib/history.svelte';
 import { internalObjects } from '$lib/internal.svelte';
-import { nameOf, segmentOf } from '$lib/names';
+import { isInternalName, isText, jobTypeOf, nameOf, segmentOf } from '$lib/names';
 import { synap } from '$lib/session.svelte';
-import type { QueryValue } from 'synap-client';
+import { SynapError, type QueryValue } from 'synap-client';
 
 export interface Counts {
   depth: number;
   ready: number;
   delayed: number;
   in_flight: number;
-  consumers: number;
+  /** Absent if a server of version 1.1 has answered. */
+  workers_connected?: number;
   dead_letters: number;
   oldest_ready_age_ms: number;
   published: number;
@@ -18,12 +21,22 @@ export interface Counts {
 
 export type Listed = Counts & { name: string; paused: boolean };
 
+export interface Worker {
+  consumer?: string;
+  consumer_base64?: string;
+  in_flight: number;
+  prefetch?: number;
+  connected_ms: number | null;
+}
+
 export interface Stats extends Counts {
+  workers?: Worker[];
   waiting: number;
   bytes: number;
   dead_lettered: number;
   redrive: { active: boolean; halted: boolean; redriven: number; died_again: number };
   settings: Record<string, number | string | boolean>;
+  charts?: Samples;
 }
 
 export interface Message {
@@ -42,6 +55,7 @@ export interface Message {
 
 export interface Stored extends Message {
   state: 'ready' | 'delayed' | 'waiting' | 'leased' | 'dead';
+  due_ms?: number;
   deliveries_total: number;
   payload_length: number;
   preview?: string;
@@ -69,7 +83,7 @@ export interface ListPage<T> {
 export const STATES = {
   ready: 'ready',
   delayed: 'delayed',
-  waiting: 'waits for its key',
+  waiting: 'blocked by key',
   leased: 'in flight',
   dead: 'dead letter',
 };
@@ -96,6 +110,7 @@ const ROUTES = {
   ack: 'POST /messages/{id}/ack',
   nack: 'POST /messages/{id}/nack',
   reject: 'POST /messages/{id}/reject',
+  promote: 'POST /messages/{id}/promote',
   dead: 'GET /dead-letters',
   remove: 'DELETE /dead-letters/{id}',
   redrive: 'POST /dead-letters/redrive',
@@ -115,6 +130,40 @@ export function ask<T>(
   const sent = /GET|DELETE/.test(method) ? { query: args as Record<string, QueryValue> } : { body: args };
   return synap().http(method, `/api/v1/queues/${segment}${route}`, { ...sent, signal });
 }
+
+/** What a command has done with several messages. */
+export interface Outcome {
+  done: number;
+  results: { error?: string }[];
+}
+
+/** Deletes dead letters, and never a message that has been redriven. */
+export async function discard(queue: string, ids: string[]): Promise<Outcome> {
+  if (isText(queue)) return synap().command('queue.remove', { queue, dead_ids: ids });
+  const results: Outcome['results'] = [];
+  for (const id of ids) {
+    try {
+      await ask(queue, 'remove', { id });
+      results.push({});
+    } catch (error) {
+      if (!(error instanceof SynapError && error.code === 'MESSAGE_NOT_FOUND')) throw error;
+      results.push({ error: error.message });
+    }
+  }
+  return { done: results.filter(({ error }) => !error).length, results };
+}
+
+export async function promote(queue: string, id: string, onchange: () => Promise<void>): Promise<string> {
+  await ask(queue, 'promote', { id });
+  await onchange();
+  return `Message ${id} is no longer delayed.`;
+}
+
+export const dueText = (dueMs: number) =>
+  dueMs > Date.now() ? `in ${duration(1000 * Math.ceil((dueMs - Date.now()) / 1000))}` : 'now';
+
+/** The name by which the user knows a queue. */
+export const titleOf = (queue: string) => jobTypeOf(queue) ?? (queue || '(empty)');
 
 export const QUEUES_MAX = 100_000;
 
@@ -136,5 +185,8 @@ export async function listQueues(signal: AbortSignal): Promise<Listed[]> {
 /** The queues whose names contain the text. */
 export function matching<Row extends Listed>(queues: Row[], text: string): Row[] {
   const all = internalObjects.shownFor(text);
-  return queues.filter(({ name, internal }) => (all || !internal) && name.toLowerCase().includes(text.toLowerCase()));
+  const searched = (name: string) => (isInternalName(text) ? name : (jobTypeOf(name) ?? name)).toLowerCase();
+  return queues.filter(
+    ({ name, internal }) => (all || !internal || jobTypeOf(name)) && searched(name).includes(text.toLowerCase()),
+  );
 }

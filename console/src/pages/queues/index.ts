@@ -1,6 +1,7 @@
+import { jobTypeOf } from '$lib/names';
 import type { Page } from '$lib/page';
 import { link } from '$lib/route.svelte';
-import { listQueues, matching } from './api';
+import { listQueues, matching, titleOf } from './api';
 import component from './Queues.svelte';
 
 export default {
@@ -8,8 +9,8 @@ export default {
   component,
   search: async (text, signal) =>
     matching(await listQueues(signal), text).map(({ name }) => ({
-      name,
-      kind: 'queue',
+      name: titleOf(name),
+      kind: jobTypeOf(name) ? 'job type' : 'queue',
       href: link('queues', { name }),
     })),
 } satisfies Page;

@@ -29,7 +29,7 @@
   const columns: Column<Node>[] = [
     { title: 'Event', cell: branch, width: 22 },
     { title: 'Room', text: ({ room }) => room, width: 10 },
-    { title: 'After', text: since, width: 6.5, numeric: true },
+    { title: 'Delay', text: since, width: 6.5, numeric: true },
     { title: 'Data', text: ({ start }) => start, mono: true },
   ];
 </script>

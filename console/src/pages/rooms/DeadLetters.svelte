@@ -62,7 +62,7 @@
   />
 {/snippet}
 {#snippet filter()}
-  <Field name="error" label="Only those whose last error contains" placeholder="all" bind:value={error} />
+  <Field name="error" label="Last error contains" placeholder="all" bind:value={error} />
 {/snippet}
 
 <Problem error={dead.error ?? progress.error} />
@@ -93,7 +93,7 @@
         label="Events per second"
         type="number"
         min={1}
-        placeholder="the server's default"
+        placeholder="server default"
         bind:value={rate}
       />
     </Action>
@@ -109,7 +109,6 @@
   {columns}
   key={({ offset }) => offset}
   selected={(row) => row === chosen}
-  lines={8}
   empty="The group has no dead letters."
 />
 <Cut list={dead.value} advice="Redrive all and Delete all also cover the others." />

@@ -1,19 +1,24 @@
 <script lang="ts">
   import { count, time } from '$lib/format';
+  import { History } from '$lib/history.svelte';
   import { Poll } from '$lib/poll.svelte';
   import { link } from '$lib/route.svelte';
-  import { Action, Facts, Field, figure, Heading, Problem, Table, type Column } from '$ui';
+  import { Action, Chart, Facts, Field, figure, Heading, Problem, Table, type Column } from '$ui';
   import { ask, roomLink, topicLink } from './api';
   import Delete from './Delete.svelte';
   import type { ExclusiveGroup } from './groups';
-  import LagChart from './LagChart.svelte';
 
   let { group }: { group: string } = $props();
 
   type Partition = ExclusiveGroup['partitions'][number];
   const TARGETS = { earliest: 'the oldest events: read everything again', latest: 'the end: skip all unread events' };
   const back = { title: 'Consumer groups', href: link('rooms', { tab: 'groups' }) };
-  const stats = new Poll((signal) => ask<ExclusiveGroup>('group.stats', { group }, signal));
+  const history = new History(1);
+  const stats = new Poll(async (signal) => {
+    const found = await ask<ExclusiveGroup>('group.stats', { group, ...history.wanted }, signal);
+    history.addPast(found.charts, ['lag']).add([found.lag]);
+    return found;
+  });
   let to = $state('earliest');
 
   function unread({ partition_id, offset }: Partition): string {
@@ -37,7 +42,7 @@
   const members: Column<ExclusiveGroup['members'][number]>[] = [
     { title: 'Member', text: (row) => row.member_id },
     { title: 'Partitions', text: (row) => row.partitions.join(', ') },
-    { title: 'Session ends', text: (row) => time(row.session_expires_at), width: 13 },
+    { title: 'Session expires', text: (row) => time(row.session_expires_at), width: 13 },
   ];
 
   async function reset() {
@@ -66,7 +71,7 @@
   <Facts
     tiles
     facts={[
-      { name: 'Reads', value: topic ?? room, href: topic ? topicLink(topic) : roomLink(room) },
+      { name: topic ? 'Topic' : 'Room', value: topic ?? room, href: topic ? topicLink(topic) : roomLink(room) },
       { name: 'Lag', value: count(lag), note: 'unread events' },
       { name: 'Members', value: count(stats.value.members.length), note: strategy.replace('_', ' ') },
       { name: 'State', value: state, note: `generation ${generation}` },
@@ -88,5 +93,5 @@
     lines={8}
     empty="No member has joined."
   />
-  <LagChart figures={{ lag: stats.value.lag }} />
+  <Chart title="Lag" lines={['unread events']} columns={history.columns} />
 {/if}

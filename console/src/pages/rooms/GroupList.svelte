@@ -8,7 +8,7 @@
   const groups = pacedPoll((signal) => load(signal));
   const columns: Column<GroupRow>[] = [
     { title: 'Group', text: ({ name }) => name, href: ({ href }) => href, sort: ({ name }) => name },
-    { title: 'Reads', text: ({ reads }) => reads, sort: ({ reads }) => reads },
+    { title: 'Room or topic', text: ({ reads }) => reads, sort: ({ reads }) => reads },
     { title: 'Kind', text: ({ shared }) => (shared ? 'shared' : 'exclusive'), width: 6.5 },
     figure('Members', 7.5, ({ members }) => members),
     figure('Lag', 7.5, ({ lag }) => lag),

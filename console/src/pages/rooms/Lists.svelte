@@ -9,7 +9,7 @@
 
   const tab = $derived(route.get('tab') ?? 'rooms');
   const prefix = $derived(route.get('prefix') ?? '');
-  const label = $derived(tab === 'groups' ? 'Source starts with' : 'Name starts with');
+  const label = $derived(tab === 'groups' ? 'Room or topic prefix' : 'Name starts with');
 </script>
 
 <Heading title="Rooms">

@@ -43,11 +43,11 @@
 </script>
 
 <div class="row">
-  <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Continue' : 'Pause'}</button>
+  <button onclick={() => (feed.paused = !feed.paused)}>{feed.paused ? 'Resume' : 'Pause'}</button>
   <Older {room} before={feed.rows.at(-1)?.offset ?? 0} />
   {#if error || behind > BEHIND_EVENTS_MAX}<button onclick={start.refresh}>Show the newest</button>{/if}
   <span class="muted">
-    {feed.paused ? `Paused; ${plural(feed.waiting, 'event')} since then.` : 'Live, the newest first.'}
+    {feed.paused ? `Paused; ${plural(feed.waiting, 'event')} since then.` : 'Live, newest first.'}
     {#if feed.dropped > 0}The list keeps {count(feed.itemsMax)} events.{/if}
     {#if behind > BEHIND_EVENTS_MAX}It is {count(behind)} events behind the room.{/if}
   </span>

@@ -34,7 +34,7 @@
       options={{ first: 'with the oldest event', last: 'at the end' }}
       bind:value={from}
     />
-    <Field name="lease_ms" label="Lease in milliseconds" type="number" min={1} required bind:value={leaseMs} />
+    <Field name="lease_ms" label="Lease (ms)" type="number" min={1} required bind:value={leaseMs} />
     <Field name="max_deliveries" label="Max deliveries" type="number" min={1} required bind:value={deliveries} />
   {/if}
 </Action>

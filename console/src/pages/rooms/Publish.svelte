@@ -56,7 +56,7 @@
     placeholder={'{"total": 12}'}
     bind:value={data}
   />
-  <Field name="data_form" label="Send it as" options={{ json: 'JSON', text: 'text' }} bind:value={form} />
+  <Field name="data_form" label="Data format" options={{ json: 'JSON', text: 'text' }} bind:value={form} />
   <Field name="key" label="Key" placeholder="optional" bind:value={key} />
   <Field name="correlation_id" label="Correlation id" placeholder="optional" bind:value={correlation} />
   <Field name="causation_id" label="Causation id" placeholder="optional" bind:value={cause} />

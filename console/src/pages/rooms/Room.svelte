@@ -77,7 +77,7 @@
   {:else}
     <div class="row">
       <Jump {room} />
-      <select aria-label="Time of the chart" bind:value={() => span, (chosen) => route.replace({ span: chosen })}>
+      <select aria-label="Chart range" bind:value={() => span, (chosen) => route.replace({ span: chosen })}>
         {#each Object.entries(SPANS) as [seconds, title] (seconds)}<option value={seconds}>{title}</option>{/each}
       </select>
     </div>

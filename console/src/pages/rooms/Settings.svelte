@@ -78,7 +78,7 @@
     type="number"
     min={0}
     placeholder="no limit"
-    hint="A day has 86400000."
+    hint="86400000 is one day."
     bind:value={ageMs}
   />
   <Field

@@ -1,13 +1,13 @@
 <script lang="ts">
-  import { count, duration, time } from '$lib/format';
+  import { count, duration, plural, time } from '$lib/format';
+  import { History } from '$lib/history.svelte';
   import { Poll } from '$lib/poll.svelte';
   import { route } from '$lib/route.svelte';
-  import { Facts, figure, Heading, Problem, Table, Tabs, type Column } from '$ui';
+  import { Chart, Facts, figure, Heading, Problem, Table, Tabs, type Column } from '$ui';
   import { ask, roomLink } from './api';
   import DeadLetters from './DeadLetters.svelte';
   import Delete from './Delete.svelte';
   import type { SharedGroup } from './groups';
-  import LagChart from './LagChart.svelte';
   import Pending from './Pending.svelte';
 
   let { room, group }: { room: string; group: string } = $props();
@@ -15,9 +15,18 @@
   const TABS = { members: 'Members', pending: 'Pending', dead: 'Dead letters' };
   const tab = $derived(route.get('tab') ?? 'members');
   const back = $derived({ title: room, href: roomLink(room, 'groups') });
+  const history = new History(3);
   const stats = new Poll(async (signal) => {
-    const found = await ask<SharedGroup | { type: 'exclusive' }>('stream.group', { room, group }, signal);
-    if (found.type === 'shared') return found;
+    const found = await ask<SharedGroup | { type: 'exclusive' }>(
+      'stream.group',
+      { room, group, ...history.wanted },
+      signal,
+    );
+    if (found.type === 'shared') {
+      history.addPast(found.charts, ['lag', 'pending', 'dead_letters']);
+      history.add([found.lag, found.pending, found.dead_letters]);
+      return found;
+    }
     if (!signal.aborted) route.replace({ name: undefined });
   });
   const columns: Column<SharedGroup['consumers'][number]>[] = [
@@ -57,7 +66,7 @@
       {
         name: 'Dead letters',
         value: count(dead_letters),
-        note: settings.max_deliveries ? `after delivery ${settings.max_deliveries}` : '',
+        note: settings.max_deliveries ? `after ${plural(settings.max_deliveries, 'failure')}` : '',
       },
       { name: 'Acknowledged', value: count(counts.acked), note: `${count(counts.redelivered)} redelivered` },
     ]}
@@ -73,9 +82,8 @@
       rows={consumers}
       {columns}
       key={({ name }) => name}
-      lines={8}
-      empty="No member has asked for events."
+      empty="No member has read from this group."
     />
-    <LagChart figures={{ lag: stats.value.lag, pending, 'dead letters': dead_letters }} />
+    <Chart title="Backlog" lines={['lag', 'pending', 'dead letters']} columns={history.columns} />
   {/if}
 {/if}

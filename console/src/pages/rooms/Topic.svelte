@@ -53,13 +53,13 @@
   <Facts
     tiles
     facts={[
-      { name: 'Partitions', value: count(stats.value.partitions.length), note: 'each is a room' },
+      { name: 'Partitions', value: count(stats.value.partitions.length), note: 'one room each' },
       { name: 'Events', value: count(total(stats.value, 'message_count')) },
       { name: 'Size', value: bytes(total(stats.value, 'total_bytes')), note: `each keeps ${keeps(stats.value)}` },
       ...tiers(stats.value, total(stats.value, 'total_bytes'), total(stats.value, 'sealed_bytes')),
     ]}
   />
-  <Table label="Partitions" rows={stats.value.partitions} {columns} key={({ room }) => room} lines={8} empty="None." />
+  <Table label="Partitions" rows={stats.value.partitions} {columns} key={({ room }) => room} empty="None." />
   <h2>Consumer groups</h2>
   <GroupList load={groups} />
 {/if}

@@ -1,3 +1,4 @@
+import type { Samples } from '$lib/history.svelte';
 import { internalObjects } from '$lib/internal.svelte';
 import { monitor } from '$lib/monitor.svelte';
 import { isInternalName } from '$lib/names';
@@ -14,6 +15,7 @@ export interface SharedGroup {
   consumers: { name: string; pending: number; seen_at: number }[];
   counts: { acked: number; redelivered: number };
   settings: { lease_ms: number; max_deliveries: number };
+  charts?: Samples;
 }
 
 export interface ExclusiveGroup {
@@ -32,6 +34,7 @@ export interface ExclusiveGroup {
     next_offset: number;
     lag: number;
   }[];
+  charts?: Samples;
 }
 
 /** An event that a shared group has delivered and is not done with. */

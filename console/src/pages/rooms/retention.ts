@@ -7,7 +7,7 @@ export function keeps({ retention, compaction }: Retained): string {
     retention.count && plural(retention.count, 'event'),
     retention.bytes && bytes(retention.bytes),
     retention.age_ms && duration(retention.age_ms),
-    compaction === 'key' && 'the last of each key',
+    compaction === 'key' && 'latest event per key',
   ];
   return limits.filter(Boolean).join(', ') || 'everything';
 }

@@ -33,15 +33,15 @@
   const part = (millis = 0) => `${(100 * millis) / (span || 1)}%`;
 
   const columns: Column<Row>[] = [
-    { title: 'What', cell: branch, text: (row) => row.summary, width: 22 },
+    { title: 'Step', cell: branch, text: (row) => row.summary, width: 22 },
     { title: 'Status', cell: status, width: 7 },
     {
-      title: 'Where, or error',
+      title: 'Source or error',
       text: (row) => row.error ?? row.service ?? row.room ?? row.source ?? row.project ?? '',
     },
-    { title: 'After', text: (row) => duration(row.time_ms - start), width: 5.5, numeric: true },
+    { title: 'Start', text: (row) => duration(row.time_ms - start), width: 5.5, numeric: true },
     { title: 'Duration', text: (row) => duration(row.duration_ms), width: 6.5, numeric: true },
-    { title: 'Time', cell: bar, text: (row) => time(row.time_ms) },
+    { title: 'Timeline', cell: bar, text: (row) => time(row.time_ms) },
   ];
 </script>
 
@@ -78,8 +78,7 @@
 <Problem error={found.error} />
 {#if !id}
   <p>
-    A trace shows the requests, events, jobs, messages and logs that share an id. Requests, jobs and events link to
-    theirs.
+    A trace shows the requests, events, jobs, messages and logs that share an id.
   </p>
   <Recent />
 {:else if !found.error}

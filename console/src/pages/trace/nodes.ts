@@ -1,3 +1,4 @@
+import { jobTypeOf } from '$lib/names';
 import { link } from '$lib/route.svelte';
 import { rangeParameters } from '../logs/range';
 import { searchLink } from '../logs/search/query';
@@ -27,9 +28,14 @@ export interface Node extends Partial<Record<Texts, string>> {
 
 export type Row = Node & { depth: number };
 
+function summaryOf({ kind, queue, summary }: Node): string {
+  const type = kind === 'message' && jobTypeOf(queue);
+  return type ? `queue of ${type}` : summary;
+}
+
 /** Each node before its children. */
 export function rowsOf(nodes: Node[], depth = 0): Row[] {
-  return nodes.flatMap((node) => [{ ...node, depth }, ...rowsOf(node.children, depth + 1)]);
+  return nodes.flatMap((node) => [{ ...node, summary: summaryOf(node), depth }, ...rowsOf(node.children, depth + 1)]);
 }
 
 /** The view that has all of a node. Records have no address, so their list is narrowed to the millisecond. */

@@ -74,7 +74,7 @@
     <Field name="allowed_ips" label="Allowed addresses" placeholder="10.0.0.0/8, 192.168.1.7" bind:value={addresses} />
     <Field
       name="expires_in_seconds"
-      label="Expires after days"
+      label="Expires after (days)"
       type="number"
       min={1}
       max={36_500}

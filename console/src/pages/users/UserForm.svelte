@@ -36,8 +36,8 @@
 </script>
 
 <Action
-  label={user ? 'Rights' : 'Create a user'}
-  title={user && `Rights: ${user.username}`}
+  label={user ? 'Permissions' : 'Create a user'}
+  title={user && `Permissions: ${user.username}`}
   submit={user ? 'Save' : 'Create'}
   primary={!user}
   onopen={() => user && fill()}

@@ -15,7 +15,7 @@
     { title: 'State', cell: status, sort: ({ enabled }) => Number(enabled), width: 6.5 },
     { title: 'Roles', text: (user) => user.roles.join(', '), sort: (user) => user.roles.join(), width: 8 },
     { title: 'Permissions', text: ({ permissions }) => grantsOf(permissions).join('  '), mono: true },
-    { title: 'Actions', cell: actions, width: 22 },
+    { title: 'Actions', cell: actions, width: 24.5 },
   ];
 
   async function toggle({ username, enabled }: User) {

@@ -14,7 +14,7 @@
 
   let { id: project }: TabProps = $props();
 
-  const VIEWS = { firing: 'Firing and history', rules: 'Rules', channels: 'Channels', silences: 'Silences' };
+  const VIEWS = { firing: 'Active and past', rules: 'Rules', channels: 'Channels', silences: 'Silences' };
   const ERRORS_SHOWN_MAX = 3;
   const view = $derived(Object.keys(VIEWS).find((name) => name === route.get('view')) ?? 'firing');
   const rules = new Poll((signal) => list<Rule>(alertsOf(project, 'rules'), {}, signal), 5000);

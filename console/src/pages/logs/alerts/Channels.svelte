@@ -15,7 +15,7 @@
 
   const columns: Column<Channel>[] = [
     { title: 'Channel', text: ({ id }) => id, width: 9 },
-    { title: 'Sends to', cell: target },
+    { title: 'Destination', cell: target },
     figure('Waiting', 6, ({ waiting }) => waiting),
     {
       title: 'Dead letters',

@@ -30,7 +30,7 @@
   const columns = (time: string, buttons: Column<Row>): Column<Row>[] => [
     { title: 'Rule', text: ({ rule }) => rulesById.get(rule)?.name || rule, width: 10 },
     { title: 'State', cell: status, width: 12 },
-    { title: 'What', text: ({ labels, summary }) => [labelsText(labels), summary].filter(Boolean).join('; ') },
+    { title: 'Summary', text: ({ labels, summary }) => [labelsText(labels), summary].filter(Boolean).join('; ') },
     { title: time, text: (row) => second(row.time_ms ?? row.started_ms), width: 11.5 },
     buttons,
   ];
@@ -52,7 +52,7 @@
 
   function facts(row: Row): Fact[] {
     return [
-      { name: 'What', value: row.summary },
+      { name: 'Summary', value: row.summary },
       { name: 'Group', value: labelsText(row.labels) },
       { name: 'Example', value: row.example },
       { name: 'Since', value: second(row.started_ms) },
@@ -84,7 +84,7 @@
   {selected}
   lines={8}
   empty={rules?.length === 0
-    ? 'Nothing watches this project yet. Add a channel, then a rule.'
+    ? 'This project has no alert rules yet. Add a channel, then a rule.'
     : 'No alerts are firing.'}
 />
 <Cut list={active.value} />
@@ -101,7 +101,6 @@
   columns={columns('Time', { title: 'Actions', cell: details, width: 11 })}
   {key}
   {selected}
-  lines={8}
   empty={search ? 'Nothing matches.' : 'No alert has fired yet.'}
 />
-<Cut list={history.value} advice="Search for older ones." />
+<Cut list={history.value} advice="Search to find older alerts." />

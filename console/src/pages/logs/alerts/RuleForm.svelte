@@ -51,7 +51,7 @@
 </script>
 
 {#snippet limit()}
-  <Field name="operator" label="Fires if it is" options={OPERATORS} bind:value={form.operator} />
+  <Field name="operator" label="Condition" options={OPERATORS} bind:value={form.operator} />
   <Field name="threshold" label="Threshold" required bind:value={form.threshold} />
 {/snippet}
 {#snippet groups(names: string, placeholder: string)}
@@ -90,7 +90,7 @@
           hint="all, {Object.keys(RESOURCES).join(', ')}, regression or custom.NAME."
           bind:value={form.figure}
         />
-        <Field name="operator" label="Fires if it is" options={OPERATORS} bind:value={form.operator} />
+        <Field name="operator" label="Condition" options={OPERATORS} bind:value={form.operator} />
         <Field name="threshold" label="Threshold" hint="Empty: the configured threshold." bind:value={form.threshold} />
         <Field name="filters" label="Filters" type="lines" placeholder="operation: kv.get" bind:value={form.filters} />
       {:else if form.type === 'requests'}

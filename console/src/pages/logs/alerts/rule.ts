@@ -5,7 +5,7 @@ import type { Rule } from './types';
 export const TYPES = {
   rate: 'Rate: too many records',
   absence: 'Absence: no record',
-  pattern: 'Pattern: one occurs',
+  pattern: 'Pattern: a pattern appears',
   anomaly: 'Anomaly',
   query: 'LogQL query',
   requests: 'API requests',

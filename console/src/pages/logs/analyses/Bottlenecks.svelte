@@ -7,7 +7,7 @@
 
   const columns: Column<Bottleneck>[] = $derived([
     pattern,
-    { title: 'Duration in', text: ({ name }) => name, width: 7.5 },
+    { title: 'Field', text: ({ name }) => name, width: 7.5 },
     figure('Share', 5, ({ share }) => share, percent),
     figure('Count', 6, (row) => row.count),
     ...(['p50', 'p95', 'p99'] as const).map((at) => figure<Bottleneck>(at, 5.8, (row) => row[`${at}_ms`], duration)),

@@ -65,7 +65,7 @@
   ]);
   const durations = $derived<Column<Slower>[]>([
     pattern,
-    { title: 'Duration in', text: ({ name }) => name, width: 7.5 },
+    { title: 'Field', text: ({ name }) => name, width: 7.5 },
     { title: 'Change', text: ({ factor }) => times(factor, 'slower', 'faster'), width: 11 },
     ...(['p50', 'p95'] as const).map((at) => ({
       title: at,

@@ -50,4 +50,4 @@
     ? 'No analysis matches.'
     : 'No analyses yet. An analysis keeps the classes of errors, anomalies, correlations and bottlenecks of its input.'}
 />
-<Cut list={analyses.value} advice="Search for others." />
+<Cut list={analyses.value} advice="Search to find more." />

@@ -20,7 +20,7 @@
   /** The lines of a room are not in the project. */
   const project = $derived(analysis.kind === 'room' ? undefined : analysis.project);
   const parts = $derived({
-    classes: 'Patterns and classes',
+    classes: 'Patterns',
     anomalies: `Anomalies (${count(summary.anomalies)})`,
     correlations: `Correlations (${count(summary.correlations)})`,
     exceptions: 'Exceptions',

@@ -10,7 +10,7 @@
 
   let { project }: { project: string } = $props();
 
-  const KINDS = { range: 'The records', file: 'A file', room: 'A room' };
+  const KINDS = { range: 'Project records', file: 'A file', room: 'A room' };
   let form = $state({ kind: 'range', file: '', room: '', level: '', name: '' });
   const files = new Poll(async (signal) => {
     if (form.kind !== 'file') return [];

@@ -15,9 +15,9 @@
 
   const ROUTE = '/api/v1/circuit-breakers';
   const STATES = {
-    closed: ['good', 'admits calls'],
-    half_open: ['warn', 'admits one call'],
-    open: ['bad', 'refuses calls'],
+    closed: ['good', 'available'],
+    half_open: ['warn', 'testing recovery'],
+    open: ['bad', 'blocked'],
   };
   const found = new Poll((signal) => synap().http<{ breakers: Breaker[] }>('GET', ROUTE, { signal }));
   const columns: Column<Breaker>[] = [

@@ -36,7 +36,7 @@
   );
   const rows = $derived(analyses.value?.rows ?? []);
   const options = $derived({
-    '': analyses.value && rows.length === 0 ? 'None yet: the patterns of the project' : 'The latest',
+    '': analyses.value && rows.length === 0 ? 'None: use the project’s patterns' : 'Latest analysis',
     ...(chosen && { [chosen]: chosen }),
     ...Object.fromEntries(rows.map((each) => [each.id, `${title(each)}, ${second(each.created_ms)}`])),
   });
@@ -119,7 +119,12 @@
       onkeydown={pressed}
       bind:value={question}
     />
-    {#if providers.length > 0}<Field name="ai" label="Ask only the rules" type="checkbox" bind:value={onlyRules} />{/if}
+    {#if providers.length > 0}<Field
+        name="ai"
+        label="Answer without a model"
+        type="checkbox"
+        bind:value={onlyRules}
+      />{/if}
     {#snippet buttons()}
       <Preview route={chat} body={request} />
       {#if running}<button type="button" onclick={() => running.stop()}>Stop</button>{/if}

@@ -13,7 +13,7 @@
   }
   let { route, body }: { route: string; body: () => object } = $props();
 
-  const TITLE = 'What a model would get';
+  const TITLE = 'Prompt preview';
   let prompt = $state.raw<Prompt>();
 
   async function load() {
@@ -22,7 +22,7 @@
   }
 </script>
 
-<Action label="Preview" title="Preview what a model would get" run={load} />
+<Action label="Preview" title="Preview the prompt" run={load} />
 {#if prompt}
   <Dialog label={TITLE} wide onclose={() => (prompt = undefined)}>
     <div class="row">

@@ -34,7 +34,7 @@ export const ANSWER_MS_MAX = 320_000;
 export function destination(providers: string[]): string {
   return providers.length > 0
     ? `Redacted log text is sent to the provider ${providers.join(', or else to ')}.`
-    : 'The rules answer. Nothing leaves the server.';
+    : 'Built-in rules answer, without a model. Nothing leaves the server.';
 }
 
 export function usage({ provider, model, input_tokens, output_tokens, cost, cached }: Usage): string {

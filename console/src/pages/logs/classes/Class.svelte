@@ -14,7 +14,7 @@
   }
   let { project, id, found, onchange }: Props = $props();
 
-  const BY_RULES = { '': 'As the rules say' };
+  const BY_RULES = { '': 'Automatic' };
   const severities = { ...BY_RULES, ...Object.fromEntries(SEVERITIES.map((each) => [each, each])) };
   const correction = $derived(found.evidence.find(({ rule }) => rule.startsWith('correction:')));
   let form = $state({ category: '', severity: '' });
@@ -39,7 +39,7 @@
 </script>
 
 <Verdict {...found} severity={found.class_severity}>
-  <Action label="Correct" title="Correct the class" onopen={fill} run={correct}>
+  <Action label="Reclassify" title="Reclassify the pattern" onopen={fill} run={correct}>
     <p>Patterns with similar words learn from a correction.</p>
     <Field name="category" label="Category" options={{ ...BY_RULES, ...CATEGORIES }} bind:value={form.category} />
     {#if form.category !== 'none'}

@@ -25,7 +25,7 @@
 </script>
 
 <div class="row">
-  <h3>{category === 'none' ? 'No error' : `Category: ${category}`}</h3>
+  <h3>{category === 'none' ? 'Not an error' : `Category: ${category}`}</h3>
   {#if category !== 'none'}
     <Severity {severity} />
     <span class="muted">confidence {percent(confidence)}{confidence === 0 ? ': no rule knows this error' : ''}</span>

@@ -69,12 +69,12 @@
     {/if}
     <Field
       name="delimiter"
-      label="For"
-      options={{ '': 'Programs', comma: 'Excel, with commas', semicolon: 'Excel, with semicolons' }}
+      label="CSV dialect"
+      options={{ '': 'Standard', comma: 'Excel, with commas', semicolon: 'Excel, with semicolons' }}
       bind:value={dialect}
     />
     {#if expired && table === 'records'}
-      <Field name="partial" label="Export the records that are left" type="checkbox" bind:value={partial} />
+      <Field name="partial" label="Export the remaining records" type="checkbox" bind:value={partial} />
     {/if}
   {/if}
   <Field

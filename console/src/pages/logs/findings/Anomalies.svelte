@@ -14,7 +14,7 @@
   const fields = [
     SENSITIVITY,
     { name: 'kind', label: 'Kind', options: { '': 'All', ...KINDS } },
-    { name: 'source', label: 'Source', placeholder: 'id of a source or file' },
+    { name: 'source', label: 'Source', placeholder: 'source or file id' },
   ];
   const body = $derived({ sensitivity: route.get('sensitivity'), kinds: names('kind'), source: route.get('source') });
 </script>
@@ -23,12 +23,12 @@
   {#snippet children({ findings, total, records, window_ms }: Anomalies)}
     {#if total === 0}
       <Nothing project={id} {records}>
-        Nothing is unusual in this range, judged by {plural(records, 'record')}.
+        Nothing is unusual in this range, based on {plural(records, 'record')}.
         {#if body.sensitivity !== 'high'}A higher sensitivity also shows weak cases.{/if}
       </Nothing>
     {:else}
       <p class="muted">
-        {plural(total, 'anomaly', 'anomalies')}, judged by {plural(records, 'record')} in windows of
+        {plural(total, 'anomaly', 'anomalies')}, based on {plural(records, 'record')} in windows of
         {duration(window_ms)}. Incidents come first, each from its probable cause to its symptoms. A score of 1 just
         passes the threshold.
         {#if total > findings.length}Only the first {count(findings.length)} are shown; choose a range or a kind.{/if}

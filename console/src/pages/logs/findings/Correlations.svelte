@@ -38,7 +38,7 @@
     {#if total === 0}
       <Nothing project={id} {records}>
         {#if by === 'project' && !body.projects}
-          Name further projects to compare this one with.
+          Name other projects to compare this one with.
         {:else}
           Among {plural(compared, by)}, none follows another more often than chance explains. Try another lag, or only
           warnings and errors.

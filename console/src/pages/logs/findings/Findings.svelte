@@ -2,7 +2,7 @@
 <script lang="ts" module>
   export const KINDS = {
     new_pattern: 'New pattern',
-    frequency: 'Change of frequency',
+    frequency: 'Frequency change',
     mix: 'Unusual mix',
     session: 'Unusual session',
     value: 'Unusual value',
@@ -69,9 +69,9 @@
       {/if}
       {#if project}
         <div class="row links">
-          <a href={linesLink(project, linesOf(finding))}>Show its lines</a>
+          <a href={linesLink(project, linesOf(finding))}>Show matching lines</a>
           <a href={linesLink(project, { from: from_ms - MINUTE_MS, to: to_ms + MINUTE_MS, source: only })}>
-            All lines of that time
+            Show all lines at that time
           </a>
           {#if pattern_id}<a href={patternLink(project, pattern_id)}>Pattern</a>{/if}
         </div>

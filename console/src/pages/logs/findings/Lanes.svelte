@@ -31,7 +31,7 @@
   function clock({ offset_ms, uncertainty_ms, method }: Lane['skew']): string {
     if (method === 'reference') return 'Reference clock.';
     if (offset_ms === null) return 'Skew unknown.';
-    const skew = offset_ms ? `${duration(Math.abs(offset_ms))} ${offset_ms > 0 ? 'ahead' : 'behind'}` : 'in step';
+    const skew = offset_ms ? `${duration(Math.abs(offset_ms))} ${offset_ms > 0 ? 'ahead' : 'behind'}` : 'in sync';
     return `Clock ${skew}, ± ${duration(uncertainty_ms)}${timeline.skew_applied && offset_ms ? ', corrected' : ''}.`;
   }
 
@@ -44,7 +44,7 @@
 <section class="card stack" aria-label="Sources over time">
   <div class="row ends">
     <span class="muted">A bar is {duration(bucket_ms)}; errors are red. Each source has its own scale.</span>
-    {#if checked.length > 0}<button onclick={keepChecked}>Show only the checked</button>{/if}
+    {#if checked.length > 0}<button onclick={keepChecked}>Show selected only</button>{/if}
   </div>
   {#each sources as lane (`${lane.project} ${lane.source}`)}
     {@const name = laneName(lane, project)}
@@ -63,7 +63,7 @@
         {#if last_ms - first_ms < (buckets * bucket_ms) / 4 && buckets > 1}<a
             href={route.with(rangeParameters({ from: first_ms, to: last_ms + 1 }))}
           >
-            Zoom to its time
+            Zoom to this source
           </a>{/if}
       </div>
       <svg viewBox="0 0 {buckets} {HEIGHT}" preserveAspectRatio="none" height={HEIGHT} aria-hidden="true">

@@ -19,16 +19,16 @@
     const within = `within ${duration(within_ms)}`;
     return [
       direction === 'first_leads'
-        ? { name: 'Direction', value: 'A before B', note: 'so A can be the cause, or an early sign' }
-        : { name: 'Direction', value: 'unclear', note: 'they come at once, or in either order' },
-      { name: 'Lag', value: duration(lag_ms), note: 'is the usual time from A to B' },
+        ? { name: 'Direction', value: 'A before B', note: '(A may be the cause, or an early sign)' }
+        : { name: 'Direction', value: 'unclear', note: '(simultaneous, or in either order)' },
+      { name: 'Lag', value: duration(lag_ms), note: 'typical time from A to B' },
       {
         name: 'Support',
         value: count(support),
         note: `times B followed A ${within}`,
       },
-      { name: 'Confidence', value: percent(confidence), note: `of the ${count(episodes)} times that A began` },
-      { name: 'Lift', value: count(lift), note: 'times as often as chance would give' },
+      { name: 'Confidence', value: percent(confidence), note: `of the ${count(episodes)} occurrences of A` },
+      { name: 'Lift', value: count(lift), note: 'times more often than by chance' },
     ];
   }
 
@@ -57,7 +57,7 @@
       {@render party('A', pair.first)}
       {@render party('B', pair.second)}
       <Facts facts={facts(pair)} />
-      {#if project}<div><a href={example(pair)}>Show the last case</a></div>{/if}
+      {#if project}<div><a href={example(pair)}>Show the latest occurrence</a></div>{/if}
     </div>
   {/each}
 </div>

@@ -18,7 +18,7 @@
   const BARS_MAX = 200;
   const CONTEXT_MS = 5000;
   const fields = [
-    { name: 'search', label: 'Text', placeholder: 'all these words' },
+    { name: 'search', label: 'Text', placeholder: 'words to match' },
     FURTHER_PROJECTS,
     { name: 'skew_max', label: 'Max clock skew', options: { '': '10 min', '26h': '26 h, for time zones' } },
   ];
@@ -68,9 +68,7 @@
         Correct the times by the estimated skew
       </label>
       {#if body.source__in || body.reference}
-        <a href={route.with({ sources: undefined, reference: undefined })}>
-          Show all sources, with the usual reference
-        </a>
+        <a href={route.with({ sources: undefined, reference: undefined })}> Show all sources </a>
       {/if}
     </div>
   {/snippet}
@@ -85,7 +83,6 @@
         columns={columns(timeline.sources)}
         key={(entry) => entry}
         empty="No entries."
-        lines={12}
       />
       <p class="muted">
         A row is the first entry of a pattern; warnings and errors have one for each bar.

@@ -12,9 +12,9 @@ export interface Lines {
 export const SENSITIVITY = {
   name: 'sensitivity',
   label: 'Sensitivity',
-  options: { low: 'Low: clear cases', '': 'Medium', high: 'High: also weak ones' },
+  options: { low: 'Low: only clear cases', '': 'Medium', high: 'High: weak cases too' },
 };
-export const FURTHER_PROJECTS = { name: 'projects', label: 'Further projects', placeholder: 'comma-separated ids' };
+export const FURTHER_PROJECTS = { name: 'projects', label: 'Other projects', placeholder: 'comma-separated ids' };
 
 /** A link to the search for these lines. */
 export function linesLink(project: string, { pattern, source, ...rest }: Lines): string {

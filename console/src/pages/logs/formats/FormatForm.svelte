@@ -91,7 +91,7 @@
   />
   <div class="columns">
     <Field name="name" label="Name" required bind:value={form.name} />
-    <Field name="kind" label="Kind of log" options={KINDS} bind:value={form.kind} />
+    <Field name="kind" label="Log type" options={KINDS} bind:value={form.kind} />
   </div>
   {#if form.kind === 'pattern'}
     <Field
@@ -126,7 +126,7 @@
     <Field
       name="levels"
       label="Level names"
-      placeholder="the usual ones"
+      placeholder="standard names"
       hint="Such as E7=error, W*=warn"
       bind:value={form.levels}
     />
@@ -146,7 +146,7 @@
             note: truncated ? 'at the start of the sample' : undefined,
           },
           { name: 'Formats', value: summary(formats) },
-          { name: 'Without a time', value: count(without_time) },
+          { name: 'No timestamp', value: count(without_time) },
         ]}
       />
       <Entries

@@ -27,7 +27,7 @@
 
   const columns: Column<Format>[] = [
     { title: 'Format', text: ({ name }) => name, href: ({ name }) => formatsLink(project, name), width: 10 },
-    { title: 'Reads', text: ({ pattern, fields }) => pattern || pairsText(fields), mono: true },
+    { title: 'Definition', text: ({ pattern, fields }) => pattern || pairsText(fields), mono: true },
     { title: 'Actions', cell: actions, width: 7 },
   ];
 

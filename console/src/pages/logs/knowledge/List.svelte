@@ -14,7 +14,7 @@
 
   let { project }: { project: string } = $props();
 
-  const SHOWN = { '': 'Of this project', public: 'Public, of all projects', deleted: 'Deleted' };
+  const SHOWN = { '': 'This project', public: 'Public, all projects', deleted: 'Deleted' };
   const EMPTY: Record<string, string> = {
     public: 'No project has a public entry.',
     deleted: 'No entry is deleted.',
@@ -69,13 +69,12 @@
   label="Entries"
   rows={entries.value?.rows}
   {columns}
-  lines={10}
   key={(row) => row.id}
   empty={(search || tag ? undefined : EMPTY[show ?? '']) ?? 'No entry matches.'}
 />
-<Cut list={entries.value} advice="Search for others." />
-<section class="stack" aria-label="Try a text">
-  <h2>Try a text</h2>
+<Cut list={entries.value} advice="Search to find more." />
+<section class="stack" aria-label="Test a match">
+  <h2>Test a match</h2>
   <Form submit="Find entries" run={() => void (tried = { text })}>
     <Field name="text" label="A log line or a question" type="lines" rows={2} required bind:value={text} />
   </Form>

@@ -46,6 +46,6 @@
       <Votes {project} {id} onchange={refresh} />
     </article>
   {:else}
-    <p class="muted">No entry of the knowledge base fits.</p>
+    <p class="muted">No knowledge base entry matches.</p>
   {/each}
 {/if}

@@ -5,15 +5,9 @@
   import { route } from '$lib/route.svelte';
   import { Chart, Problem } from '$ui';
   import { path } from 'synap-client';
-  import { call, type Counts } from '../api';
+  import { call } from '../api';
   import { rangeParameters } from '../range';
-  import type { Completeness, Query } from './query';
-
-  interface Histogram extends Completeness {
-    step_ms: number;
-    total: number;
-    buckets: { start_ms: number; count: number; counts: Counts }[];
-  }
+  import type { Histogram, Query } from './query';
 
   let { project, query }: { project: string; query: Query } = $props();
 
@@ -43,7 +37,7 @@
   {#if histogram.value}
     {@const { partial, total } = histogram.value}
     <Chart
-      title="{partial ? 'At least ' : ''}{plural(total, 'record')}, in steps of {duration(stepMs)}"
+      title="{partial ? 'At least ' : ''}{plural(total, 'record')}, {duration(stepMs)} per bar"
       lines={['all', 'warn and above', 'error and above']}
       colors={['line-0', 'line-1', 'bad']}
       columns={[buckets.map(({ start_ms }) => (start_ms + stepMs / 2) / 1000), ...heights]}
@@ -51,7 +45,7 @@
       bars
       onselect={select}
     />
-    <small class="muted">It starts at {second(buckets[0]?.start_ms)}. Drag over it to choose a range.</small>
+    <small class="muted">From {second(buckets[0]?.start_ms)}. Drag over the chart to zoom in.</small>
   {/if}
 </div>
 

@@ -50,8 +50,8 @@
     const around = searchLink(project, { source, from: time_ms - AROUND_MS, to: time_ms + AROUND_MS });
     return [
       ...recordFacts(project, record),
-      { name: 'Context', value: 'The minute around it in its source', href: around },
-      ...(trace_id ? [{ name: 'Its trace', value: 'All records', href: searchLink(project, { trace_id }) }] : []),
+      { name: 'Context', value: 'Surrounding records', href: around },
+      ...(trace_id ? [{ name: 'Show the trace', value: 'All records', href: searchLink(project, { trace_id }) }] : []),
     ];
   }
 </script>
@@ -70,8 +70,8 @@
   {/if}
 {/if}
 {#if last?.patterns?.length}
-  <section class="card" aria-label="Patterns that fit">
-    <h2>Patterns that fit, the best first</h2>
+  <section class="card" aria-label="Matching patterns">
+    <h2>Matching patterns, best first</h2>
     <ol>
       {#each last.patterns as { id, template } (id)}
         <li><a class="mono" href={route.with({ pattern: id })}>{template.slice(0, 200)}</a></li>
@@ -102,7 +102,7 @@
     more={facts}
     empty={Object.keys(query).length > 0 || last?.partial || last?.index.behind_batches
       ? 'No record matches.'
-      : 'No records yet. Upload a log under Files, or see Sources for how to send lines.'}
+      : 'No records yet. Under Ingest, upload a file or add a source.'}
   />
 {/if}
 {#if rows?.length === 0 && hasRange}

@@ -40,7 +40,7 @@
     />
     <Field
       name="mode"
-      label="By"
+      label="Mode"
       options={MODES}
       bind:value={() => mode, (chosen) => search({ mode: chosen || undefined })}
     />

@@ -58,7 +58,7 @@
 
 <div class="stack">
   <div class="row">
-    <label for={id}>Top values of</label>
+    <label for={id}>Top values by</label>
     <select {id} bind:value={() => field, (top) => route.replace({ top })}>
       {#each fields as each (each)}<option>{each}</option>{/each}
     </select>

@@ -1,4 +1,5 @@
 import { link, type Parameters } from '$lib/route.svelte';
+import type { Counts } from '../api';
 import { rangeParameters, type TimeRange } from '../range';
 
 /** The arguments of a search, as the server takes them. */
@@ -16,6 +17,12 @@ export interface Completeness {
   timed_out: boolean;
   partial: boolean;
   index: IndexState;
+}
+
+export interface Histogram extends Completeness {
+  step_ms: number;
+  total: number;
+  buckets: { start_ms: number; count: number; counts: Counts }[];
 }
 
 /** The arguments that have a short name in the address. All other filters have their operator there. */
