@@ -18,7 +18,7 @@ log = logging.getLogger("synap")
 
 _TEMPORARY = ("NO_LEADER", "SHARD_MOVING", "SHUTTING_DOWN", "STARTING")
 _SESSION_WINDOW = 4096
-_ENVELOPE_BYTES_MAX = 160
+_ENVELOPE_BYTES_MAX = 180
 # The server forgets a session after ten minutes.
 _REPEAT_SECONDS_MAX = 9 * 60
 _WAITS_MAX = 1000
@@ -107,7 +107,8 @@ class Call:
         return max(0, math.ceil((self.wait_ends - time.monotonic()) * 1000)) if self.wait_ends else 0
 
     def message(self, wait_millis: int) -> bytes:
-        head, text = b'{"request_id":"%d",' % self.id, self._text[1:]
+        # Without the mark, the server would name a completion room and a correlation id after the id.
+        head, text = b'{"request_id":"%d","generated_id":true,' % self.id, self._text[1:]
         if session := self.session:
             head += b'"session":"%s","number":%d,"answered_below":%d,' % (session.id, self.number, session.lowest)
         if self._retry_id:
@@ -284,7 +285,8 @@ class Calls:
             # The server has repeated what it could. A write would be executed after later ones of its session.
             # A group membership that is renewed too late expires again.
             is_alone = call.session not in (None, self._session)
-            return is_alone or call.name in READS or call.name in ("group.heartbeat", "group.join")
+            is_last_report = call.name == "jobs.report" and bool(call.payload.get("complete"))
+            return is_alone or is_last_report or call.name in READS or call.name in ("group.heartbeat", "group.join")
         if call.in_doubt or call.name.startswith("subscription."):
             return error.retry_is_safe and error.code != "HOOK_FAILED"
         return error.code in _TEMPORARY

@@ -14,8 +14,8 @@
 
   const page = ({ id }: Project) => link('logs', { name: id });
   const columns: Column<Project>[] = $derived([
-    { title: 'Project', text: ({ id }) => id, href: deleted ? undefined : page, sort: ({ id }) => id },
-    { title: 'Name', text: ({ name }) => name, sort: ({ name }) => name },
+    { title: 'Project', text: ({ id }) => id, href: deleted ? undefined : page, sort: ({ id }) => id, width: 12 },
+    { title: 'Name', text: ({ name }) => name, sort: ({ name }) => name, width: 12 },
     { title: 'Description', text: ({ description }) => description },
     deleted ? { title: 'Actions', cell: actions, width: 13 } : { title: 'Retention', text: retention, width: 11 },
   ]);

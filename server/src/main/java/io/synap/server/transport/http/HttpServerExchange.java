@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.RequestRoute;
@@ -169,6 +170,12 @@ public final class HttpServerExchange extends PendingReply {
         return query;
     }
 
+    /** A wait in the body is not seen here, because a member forwards the body unread. */
+    @Override
+    protected boolean requestsWait() {
+        return query().has(CommonCommandFields.WAIT_MS.name());
+    }
+
     /** The value of a header. The values of a repeated header are joined by commas. */
     public @Nullable String header(CharSequence name) {
         return RequestHeaderReader.joined(request, name);
@@ -294,11 +301,11 @@ public final class HttpServerExchange extends PendingReply {
 
     /**
      * Marks the request as a command envelope: errors are sent inside an envelope, and a valid id becomes the request
-     * ID.
+     * ID, unless the client has generated it.
      */
-    public void setEnvelopeId(String id) {
+    public void setEnvelopeId(String id, boolean isGenerated) {
         envelopeId = id;
-        if (!id.equals(requestId) && RequestIdGenerator.isValid(id)) {
+        if (!isGenerated && !id.equals(requestId) && RequestIdGenerator.isValid(id)) {
             requestId = id;
             idFromEnvelope = true;
         }
