@@ -56,7 +56,10 @@ public final class ChartSampler implements AutoCloseable {
                 source.collect(sample);
             } catch (RuntimeException | LinkageError e) {
                 if (!wasFailing) {
-                    LOG.warn("the charts lack the metrics of {}", source.getClass().getSimpleName(), e);
+                    LOG.warn(
+                            "the charts lack the metrics of {}",
+                            source.getClass().getSimpleName(),
+                            e);
                 }
                 isFailing = true;
             }

@@ -37,7 +37,8 @@ final class PrometheusFamilies implements MetricFamilies {
     private final BiConsumer<String, Throwable> failureReporter;
 
     /** @param failureReporter receives the name of a failed family or source, and the reason */
-    PrometheusFamilies(String prefix, Map<String, String> constantLabels, BiConsumer<String, Throwable> failureReporter) {
+    PrometheusFamilies(
+            String prefix, Map<String, String> constantLabels, BiConsumer<String, Throwable> failureReporter) {
         this.prefix = prefix;
         this.constantLabels = constantLabels;
         this.failureReporter = failureReporter;

@@ -235,7 +235,10 @@ public enum ServerFeature {
             AccountHandlerRegistry.register(handlerDependencies.accounts(), loop.registry);
             loop.httpHandlers.add(routes -> {
                 new SystemRoutes(handlerDependencies.admin(), handlerDependencies.audit()).register(routes);
-                new PerformanceRoutes(handlerDependencies.performance(), handlerDependencies.node().charts()).register(routes);
+                new PerformanceRoutes(
+                                handlerDependencies.performance(),
+                                handlerDependencies.node().charts())
+                        .register(routes);
                 new CommandEnvelopeRoutes(loop.executor).register(routes);
             });
         }

@@ -27,15 +27,17 @@ class ChartStatisticsTest {
                         "performance.window_seconds=6",
                         "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN))) {
             String setUp = """
-                    PUT /api/v1/queues/mail {}
-                    POST /api/v1/queues/mail/messages {"messages":[{"payload":"a"},{"payload":"b"}]}
-                    PUT /api/v1/streams/orders {}
-                    PUT /api/v1/streams/orders/groups/billing {"from":"first"}
-                    PUT /api/v1/streams/orders/groups/audit {"type":"exclusive"}
-                    POST /api/v1/streams/orders/events {"event":"paid","data":1}
-                    """;
+                PUT /api/v1/queues/mail {}
+                POST /api/v1/queues/mail/messages {"messages":[{"payload":"a"},{"payload":"b"}]}
+                PUT /api/v1/streams/orders {}
+                PUT /api/v1/streams/orders/groups/billing {"from":"first"}
+                PUT /api/v1/streams/orders/groups/audit {"type":"exclusive"}
+                POST /api/v1/streams/orders/events {"event":"paid","data":1}
+                """;
             for (String request : setUp.lines().toList()) {
-                assertThat(http.ask(server, ADMIN, request).has("http_status")).as(request).isFalse();
+                assertThat(http.ask(server, ADMIN, request).has("http_status"))
+                        .as(request)
+                        .isFalse();
             }
             Map<String, Integer> lastValues = Map.of(
                     "/api/v1/queues/mail depth", 2,
@@ -51,22 +53,28 @@ class ChartStatisticsTest {
                             .at("/charts/lines/" + pathAndLine[1]);
                     return line.path(line.size() - 1).asInt(-1) == last.getValue();
                 });
-                assertThat(http.ask(server, ADMIN, "GET " + pathAndLine[0]).has("charts")).isFalse();
-                assertThat(http.ask(server, ADMIN, "GET " + pathAndLine[0] + "?charts_ms=-1").path("code").asText())
+                assertThat(http.ask(server, ADMIN, "GET " + pathAndLine[0]).has("charts"))
+                        .isFalse();
+                assertThat(http.ask(server, ADMIN, "GET " + pathAndLine[0] + "?charts_ms=-1")
+                                .path("code")
+                                .asText())
                         .isEqualTo("INVALID_ARGUMENT");
             }
             // A renamed metric would silently empty its line.
-            assertThat(http.ask(server, ADMIN, "GET /metrics/summary" + CHARTS).at("/charts/lines").fieldNames())
+            assertThat(http.ask(server, ADMIN, "GET /metrics/summary" + CHARTS)
+                            .at("/charts/lines")
+                            .fieldNames())
                     .toIterable()
                     .contains("used_bytes", "messages_bytes", "queues_bytes", "resident_bytes", "heap_used_bytes")
                     .contains("http_connections", "resp_connections", "websocket_connections", "sse_connections");
 
             String reader = http.ask(server, ADMIN, """
-                            POST /api/v1/auth/tokens \
-                            {"username":"ann","permissions":[{"resource":"queue:mail","actions":["read"]}]}""")
-                    .path("token")
-                    .asText();
-            assertThat(http.ask(server, reader, "GET /api/v1/queues/mail" + CHARTS).at("/charts/lines").fieldNames())
+                POST /api/v1/auth/tokens \
+                {"username":"ann","permissions":[{"resource":"queue:mail","actions":["read"]}]}\
+                """).path("token").asText();
+            assertThat(http.ask(server, reader, "GET /api/v1/queues/mail" + CHARTS)
+                            .at("/charts/lines")
+                            .fieldNames())
                     .toIterable()
                     .containsExactly(
                             "acked_per_second",
@@ -75,7 +83,9 @@ class ChartStatisticsTest {
                             "depth",
                             "in_flight",
                             "published_per_second");
-            assertThat(http.ask(server, reader, "GET /metrics/summary" + CHARTS).path("http_status").asInt())
+            assertThat(http.ask(server, reader, "GET /metrics/summary" + CHARTS)
+                            .path("http_status")
+                            .asInt())
                     .isEqualTo(403);
         }
     }

@@ -163,7 +163,10 @@ public final class ConsumerGroupAdminHandlers {
         } else {
             ChartSubject subject = ChartSubject.sharedGroup(
                     RoomIdentity.text(adapter.room().toArray()), BinaryNameEscaper.escape(adapter.group.toArray()));
-            writeSharedGroupStatus(call, RequestedCharts.of(call.arguments(), adapter.groupService().access().charts(), subject));
+            writeSharedGroupStatus(
+                    call,
+                    RequestedCharts.of(
+                            call.arguments(), adapter.groupService().access().charts(), subject));
         }
     }
 

@@ -79,7 +79,11 @@ final class ExclusiveGroupJsonWriter {
 
     /** Writes a group's complete state in the format that the room API uses for both shared and exclusive groups. */
     static void writeRoomGroup(
-            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access, RequestedCharts charts) {
+            ResultEncoder out,
+            ExclusiveGroupState group,
+            ExclusiveGroupService groups,
+            ShardAccessor access,
+            RequestedCharts charts) {
         out.beginObject().name("group").text(TopicArgumentReader.displayName(group.name()));
         writeSource(out, group).name("type").text("exclusive");
         writeMetrics(out, group, groups, access);

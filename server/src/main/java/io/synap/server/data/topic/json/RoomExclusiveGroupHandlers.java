@@ -64,7 +64,11 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
         }
         call.created(created);
         ExclusiveGroupJsonWriter.writeRoomGroup(
- call.out(), groups.get(name), groups, argumentReader.topicService().access(), RequestedCharts.NONE);
+                call.out(),
+                groups.get(name),
+                groups,
+                argumentReader.topicService().access(),
+                RequestedCharts.NONE);
     }
 
     /** Returns false if a request on another event loop has just created the group. */
