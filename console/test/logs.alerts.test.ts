@@ -15,7 +15,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await send('web', lines);
   await expect.poll(async () => (await records('payments')).length).toBe(3);
   await page.goto('/#/logs?name=payments&tab=alerts');
-  await shows(page.getByRole('main'), 'Nothing watches this project yet');
+  await shows(page.getByRole('main'), 'This project has no alert rules yet');
   await button(page, 'Channels').click();
   await act(page, 'Add a channel', 'Save', { Id: 'ops', Room: 'payment-alerts' });
   await button(page, 'Test ops').click();

@@ -144,7 +144,7 @@ test('another project finds a public entry, and imports and exports its own', as
   expect(await button(page, 'Edit').count()).toBe(0);
   await page.setViewportSize({ width: 360, height: 740 });
   await field(page, 'Part of this page').selectOption('Assistant');
-  await shows(page.getByRole('main'), /None yet.*Nothing leaves the server/);
+  await shows(page.getByRole('main'), /None: use.*Nothing leaves the server/);
 });
 
 test('providers are chosen and tested, and the chat streams, stops and falls back to the rules', async ({ page }) => {

@@ -110,7 +110,7 @@ describe('a server with accounts', () => {
     const body = { command: 'apikey.create', payload: { name: 'bob', permissions } };
     const { payload } = await admin.http<{ payload: { key: { key: string } } }>('POST', '/api/v1/command', { body });
     let asked = 0;
-    page.on('request', (request) => request.url().endsWith('/queues/secret/stats') && asked++);
+    page.on('request', (request) => request.url().includes('/queues/secret/stats') && asked++);
     await page.clock.install();
     await page.goto(`${server.url}/#/queues?name=secret`);
     await button(page, 'Use a key').click();

@@ -34,7 +34,8 @@
     { title: 'Value', text: ({ value }) => value, cell: valueCell, width: 9 },
     {
       title: 'Source',
-      text: ({ source }) => (source.startsWith('--') ? 'command line' : source.replace(/^[^=]*\/(?=[^/]*:\d+(:\d+)?$)/, '')),
+      text: ({ source }) =>
+        source.startsWith('--') ? 'command line' : source.replace(/^[^=]*\/(?=[^/]*:\d+(:\d+)?$)/, ''),
       sort: ({ source }) => source,
       width: 10,
     },

@@ -33,7 +33,12 @@
   const checked = new SvelteSet<string>();
   export const refresh = page.refresh;
 
-  const dueColumn: Column<Stored> = { title: 'Due', width: 14.5, cell: due, text: ({ due_ms }) => (due_ms ? second(due_ms) : '') };
+  const dueColumn: Column<Stored> = {
+    title: 'Due',
+    width: 14.5,
+    cell: due,
+    text: ({ due_ms }) => (due_ms ? second(due_ms) : ''),
+  };
   const ofMessages: Column<Stored>[] = $derived([
     { title: 'State', width: 8, text: ({ state }) => STATES[state] },
     { title: 'Published', width: 11.5, text: (row) => second(row.published_ms) },

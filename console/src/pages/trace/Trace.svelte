@@ -77,9 +77,7 @@
 />
 <Problem error={found.error} />
 {#if !id}
-  <p>
-    A trace shows the requests, events, jobs, messages and logs that share an id.
-  </p>
+  <p>A trace shows the requests, events, jobs, messages and logs that share an id.</p>
   <Recent />
 {:else if !found.error}
   {#each found.value?.incomplete ?? [] as { source, reason }, at (at)}
