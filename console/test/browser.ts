@@ -58,6 +58,16 @@ export async function shows(place: Locator, text: string | RegExp): Promise<void
   await expect.poll(async () => (await place.allTextContents()).join('\n').replace(/\s+/g, ' ')).toMatch(text);
 }
 
+/** Waits until the overview has this alert. Those of other tests can fold the list. */
+export async function showsAlert(page: Page, text: string): Promise<void> {
+  const alerts = page.getByRole('region', { name: 'Alerts' });
+  const unfolded = async () => {
+    await button(alerts, /^Show all/).evaluateAll((all: HTMLElement[]) => all[0]?.click());
+    return (await alerts.allTextContents()).join();
+  };
+  await expect.poll(unfolded).toContain(text);
+}
+
 /** Checks the view with axe: light and wide, with no number or button cut off, then dark and at 360 pixels, where it must fit. */
 export async function checkView(page: Page): Promise<void> {
   expect(await violations(page)).toEqual([]);

@@ -40,7 +40,7 @@ test("a job type is shown as the user's, and an edited copy of its dead letter i
   await page.goto('/#/queues?filter=greet');
   await shows(page.getByRole('table'), 'job type greet');
   await page.getByRole('row', { name: /greet/ }).locator('.badge.bad').click();
-  await page.getByRole('table').getByRole('link', { name: '1', exact: true }).click();
+  await page.getByRole('table', { name: 'Dead letters' }).getByRole('link', { name: '1', exact: true }).click();
   await shows(page.getByRole('heading', { level: 1 }), /^greet$/);
   await button(page, 'Edit and run a copy').click();
   const payload = page.getByRole('dialog').getByLabel('Payload');

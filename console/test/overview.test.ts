@@ -1,7 +1,7 @@
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 import type { Samples } from '../src/lib/history.svelte';
-import { api, button, checkView, MARKUP, shows, test } from './browser';
+import { api, button, checkView, MARKUP, shows, showsAlert, test } from './browser';
 
 async function addDeadLetter(queue: string): Promise<void> {
   const path = `/api/v1/queues/${encodeURIComponent(queue)}`;
@@ -29,6 +29,7 @@ test('an alert leads to its cause', async ({ page }) => {
   await addDeadLetter(queue);
   await page.goto('/');
 
+  await showsAlert(page, queue);
   await page.getByRole('link', { name: `The queue ${queue} has 1 dead letter.` }).click();
 
   await shows(page.getByRole('heading', { level: 1 }), queue);

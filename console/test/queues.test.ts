@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { act, api, button, checkView, MARKUP, shows, test } from './browser';
+import { act, api, button, checkView, MARKUP, shows, showsAlert, test } from './browser';
 import { createProject } from './logs';
 
 const stats = (queue: string) => api.queues.stats(queue);
@@ -132,7 +132,7 @@ test('internal queues and rooms are hidden in lists, searches and counts until t
   await page.goto('/#/queues?filter=concealed');
   await shows(main, `2 queues`);
   await page.goto('/');
-  await shows(main, 'The group concealed-readers has 1,200 unread events');
+  await showsAlert(page, 'The group concealed-readers has 1,200 unread events');
   expect(await eventCount()).toBeGreaterThanOrEqual(ownEvents + 1200);
   await api.http('DELETE', room, { query: { force: true } });
 });
