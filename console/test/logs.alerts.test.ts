@@ -15,7 +15,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await send('web', lines);
   await expect.poll(async () => (await records('payments')).length).toBe(3);
   await page.goto('/#/logs?name=payments&tab=alerts');
-  await shows(page.getByRole('main'), 'Nothing watches this project yet');
+  await shows(page.getByRole('main'), 'This project has no alert rules yet');
   await button(page, 'Channels').click();
   await act(page, 'Add a channel', 'Save', { Id: 'ops', Room: 'payment-alerts' });
   await button(page, 'Test ops').click();
@@ -40,7 +40,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   );
 
   await send('web', lines);
-  await button(page, 'Firing and history').click();
+  await button(page, 'Active and past').click();
   const firing = page.getByRole('table', { name: 'Alerts' });
   await shows(firing, /errors.*firing.*source: web; 3 records/);
   await shows(page.getByRole('table', { name: 'History' }), 'firing');
@@ -52,7 +52,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await shows(page.getByRole('table', { name: 'Records' }), 'order 19 failed');
 
   await send('till', Array(3).fill({ level: 'error', msg: MARKUP }));
-  await page.getByRole('link', { name: 'Alerts' }).click();
+  await page.getByRole('link', { name: 'Respond' }).click();
   await button(firing.getByRole('row', { name: /source: till/ }), 'Details').click();
   await shows(page.getByRole('region', { name: 'Alert of errors' }), 'onerror=alert(1)>');
   await button(page, 'Silences').click();

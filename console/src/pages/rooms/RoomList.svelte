@@ -16,7 +16,7 @@
       'On disk',
       7,
       (room) => room.sealed_bytes ?? 0,
-      (sealed) => (sealed ? bytes(sealed) : ''),
+      (sealed) => (sealed ? bytes(sealed) : '–'),
     ),
     {
       title: 'Oldest event',

@@ -12,6 +12,8 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.dispatch.RequestedCharts;
+import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -167,21 +169,29 @@ final class QueueAdminHandlers {
     private void stats(CommandCall call) {
         adapter.readQueue(call);
         QueueStatsSnapshot stats = adapter.statsWithWorkers(QueueWorkers.LISTED_MAX);
+        RequestedCharts charts = charts(call, stats);
         ResultEncoder out = call.out().beginObject();
         stats.metricsAndWorkers(adapter.now())
                 .forEach((name, value) -> out.name(name).any(value));
         out.name("settings").any(stats.settings());
         writeInternalFlag(out, adapter.queue);
-        out.endObject();
+        charts.writeTo(out).endObject();
+    }
+
+    private RequestedCharts charts(CommandCall call, QueueStatsSnapshot stats) {
+        return RequestedCharts.of(
+                call.arguments(), adapter.queueService().access().charts(), ChartSubject.queue(stats.nameText()));
     }
 
     /** Like {@code queue.stats}, but nests the statistics in a {@code stats} object. */
     private void describe(CommandCall call) {
         adapter.readQueue(call);
         QueueStatsSnapshot stats = adapter.statsWithWorkers(QueueWorkers.LISTED_MAX);
+        RequestedCharts charts = charts(call, stats);
         ResultEncoder out = call.out().beginObject();
         writeName(out, "name", adapter.queue);
         writeInternalFlag(out, adapter.queue);
+        charts.writeTo(out);
         out.name("settings").any(stats.settings());
         out.name("stats").any(stats.metricsAndWorkers(adapter.now())).endObject();
     }
