@@ -14,6 +14,7 @@ public final class MarkdownResultsWriter {
           warmed up, and are measured in turns, in reverse order in every second round.
         - A figure is the median of its rounds. The percentage is its spread: half the range of the rounds. Figures have two
           significant digits, or three if the spread is small or there is one sample. A ratio is Synap divided by the peer.
+          *Unstable* replaces a figure whose spread exceeds its value. The JSON output has its samples.
         - The resource table covers the whole row with its warm-up: peak RSS (`VmHWM`), the final size of the data folder,
           and the pauses in the GC log. A faster server has done more work in the same time.
         """;

@@ -26,7 +26,6 @@ import java.util.stream.Stream;
 public final class GridCostBenchmark implements BenchmarkScenario {
     private static final String METRIC_ID_PREFIX = "cluster.grid.";
     private static final int GROUPS = 3;
-    private static final int PROJECTED_GROUPS = 33;
     private static final Duration SETTLE = Duration.ofSeconds(15);
 
     /**
@@ -60,7 +59,6 @@ public final class GridCostBenchmark implements BenchmarkScenario {
                 "×",
                 withGrid.nineNodes().groupKilobytesPerSecond()
                         / withoutGrid.nineNodes().groupKilobytesPerSecond());
-        env.note("the figures for 99 nodes are projected, on the line through those of 3 and 9 nodes");
     }
 
     /**
@@ -153,12 +151,9 @@ public final class GridCostBenchmark implements BenchmarkScenario {
             ToDoubleFunction<IdleNodeCost> cost) {
         double threeNodes = cost.applyAsDouble(costs.threeNodes());
         double nineNodes = cost.applyAsDouble(costs.nineNodes());
-        // Extrapolates linearly in the number of groups.
-        double projected = threeNodes + Math.max(0, nineNodes - threeNodes) / (GROUPS - 1) * (PROJECTED_GROUPS - 1);
         String variant = ", " + withOrWithout + " the grid";
         recordMetric(env, id + ".3." + withOrWithout, title + ", 3 nodes" + variant, unit, threeNodes);
         recordMetric(env, id + ".9." + withOrWithout, title + ", 9 nodes" + variant, unit, nineNodes);
-        recordMetric(env, id + ".99." + withOrWithout, title + ", 99 nodes, projected" + variant, unit, projected);
     }
 
     private static void recordMetric(BenchmarkEnvironment env, String id, String title, String unit, double value) {

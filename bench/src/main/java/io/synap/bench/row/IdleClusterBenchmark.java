@@ -36,10 +36,6 @@ import java.util.stream.Collectors;
 public final class IdleClusterBenchmark implements BenchmarkScenario {
     private static final int MEMBERS_PER_GROUP = 3;
     private static final int GROUPS = 3;
-
-    /** The number of groups that the results are extrapolated to (99 nodes). */
-    private static final int PROJECTED_GROUPS = 33;
-
     private static final int MESSAGES = 1_000;
     private static final String MESSAGE = "x".repeat(100);
     private static final Duration FORWARDING_WAIT = Duration.ofSeconds(1);
@@ -91,7 +87,6 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
             nodes.forEach(RestartableSynapNode::close);
         }
         int measuredNodes = GROUPS * MEMBERS_PER_GROUP;
-        int projectedNodes = PROJECTED_GROUPS * MEMBERS_PER_GROUP;
         for (Cost cost : Cost.values()) {
             for (int count : costsByNodeCount.keySet()) {
                 recordMetric(
@@ -101,24 +96,10 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
                         count == 1 ? "single server" : count + " nodes",
                         measuredCost(cost, count));
             }
-            recordMetric(
-                    env,
-                    cost,
-                    measuredNodes + ".predicted",
-                    measuredNodes + " nodes, predicted",
-                    extrapolate(cost, 2, GROUPS));
-            recordMetric(
-                    env,
-                    cost,
-                    projectedNodes + ".predicted",
-                    projectedNodes + " nodes, predicted",
-                    extrapolate(cost, GROUPS, PROJECTED_GROUPS));
+            recordMetric(env, cost, measuredNodes + ".predicted", measuredNodes + " nodes, predicted", predict(cost));
             env.addChart(curve(cost));
         }
-        env.note(
-                "a prediction is the line through the figures of 3 and 6 nodes; that for %d nodes is the line"
-                        + " through 3 and 9",
-                projectedNodes);
+        env.note("a prediction is the line through the figures of 3 and 6 nodes");
     }
 
     private static void recordMetric(BenchmarkEnvironment env, Cost cost, String id, String title, double value) {
@@ -196,16 +177,10 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         Thread.sleep(FORWARDING_WAIT);
     }
 
-    /**
-     * Extrapolates the cost linearly to {@code groups}, from the measurements with one group and with
-     * {@code measuredGroups}.
-     */
-    private double extrapolate(Cost cost, int measuredGroups, int groups) {
+    /** Extrapolates the cost linearly to {@link #GROUPS} groups, from the measurements with one group and with two. */
+    private double predict(Cost cost) {
         double singleGroupCost = measuredCost(cost, MEMBERS_PER_GROUP);
-        return singleGroupCost
-                + (measuredCost(cost, measuredGroups * MEMBERS_PER_GROUP) - singleGroupCost)
-                        / (measuredGroups - 1)
-                        * (groups - 1);
+        return singleGroupCost + (measuredCost(cost, 2 * MEMBERS_PER_GROUP) - singleGroupCost) * (GROUPS - 1);
     }
 
     private double measuredCost(Cost cost, int count) {

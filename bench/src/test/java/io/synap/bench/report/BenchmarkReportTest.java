@@ -128,6 +128,27 @@ class BenchmarkReportTest {
     }
 
     @Test
+    void pageOmitsAFigureWhoseSpreadExceedsItsValue() {
+        BenchSamples steady = BenchSamples.of(1, 2, 5);
+        BenchSamples unstable = BenchSamples.of(1, 2, 6);
+        List<BenchmarkMetric> metrics = List.of(
+                latency("ours", unstable, steady),
+                latency("theirs", steady, unstable),
+                latency("none", steady, steady));
+        BenchSuiteResults results = results(new BenchScenarioResult.Measured("tail", metrics, List.of()));
+
+        assertThat(MarkdownResultsWriter.render(BenchmarkSuite.KV, results, "chart.svg"))
+                .contains(
+                        "| ours | unit | unstable |  | 2.0 | ±100 % | – |",
+                        "| theirs | unit | 2.0 | ±100 % | unstable |  | – |",
+                        "| none | unit | 2.0 | ±100 % | 2.0 | ±100 % | 1.0 × |");
+    }
+
+    private static BenchmarkMetric latency(String id, BenchSamples ours, BenchSamples theirs) {
+        return ExampleResults.figure(id, MetricDirection.LOWER, PerformanceTarget.none(), ours, theirs);
+    }
+
+    @Test
     void markupInErrorMessagesAndChartTitlesIsEscaped() throws IOException {
         BenchmarkReport report =
                 report(BenchmarkSuite.KV, results(LATENCY, new BenchScenarioResult.Failed("p1", "<script>\n# [a](b)")));
