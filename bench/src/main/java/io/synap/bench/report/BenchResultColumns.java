@@ -54,7 +54,9 @@ record BenchResultColumns(Optional<String> onlyPeer) {
         return new BenchResultTable(
                 2,
                 header().subList(0, count),
-                metrics.stream().map(metric -> pageCells(metric).subList(0, count)).toList());
+                metrics.stream()
+                        .map(metric -> pageCells(metric).subList(0, count))
+                        .toList());
     }
 
     private List<String> pageCells(BenchmarkMetric metric) {
