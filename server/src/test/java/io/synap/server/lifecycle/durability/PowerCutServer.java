@@ -54,6 +54,9 @@ final class PowerCutServer implements AutoCloseable {
     /** The server writes these in the background: the audit log, completion events, and the feature level at its first use. */
     private static final List<String> BACKGROUND_NAMES = List.of("synap-audit", "request_", "user_", "feature-level");
 
+    /** The worker of API monitoring stores these at a fixed time after an earlier request, so they can recur in every attempt. */
+    private static final String OPEN_WINDOWS = ReservedNames.PREFIX + "open-windows:";
+
     /** Of the extensions' rooms and queues, these receive what clients send. */
     private static final List<String> INTAKE_NAMES = List.of(
             LogProjectRooms.INPUT,
@@ -139,8 +142,11 @@ final class PowerCutServer implements AutoCloseable {
         }
         // Apart from the intake, the writes of an extension's command look like those of its workers. At least one must
         // be durable.
-        Predicate<LoggedOperation> mayBeOwn =
-                each -> each.isOwn() || (isOfExtension(command) && command.writes() && each.isOfExtension());
+        Predicate<LoggedOperation> mayBeOwn = each -> each.isOwn()
+                || (isOfExtension(command)
+                        && command.writes()
+                        && each.isOfExtension()
+                        && !each.name().startsWith(OPEN_WINDOWS));
         if (lost.stream().anyMatch(LoggedOperation::isOwn)
                 || (lost.stream().anyMatch(mayBeOwn) && durable.stream().noneMatch(mayBeOwn))) {
             losses.put(description, lost.toString());
