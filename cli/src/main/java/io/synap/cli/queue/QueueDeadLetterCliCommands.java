@@ -7,6 +7,8 @@ import io.synap.cli.command.CliRequestBuilder;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.command.DeadLetterCliActions;
 import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.JsonValueParser;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -53,7 +55,9 @@ final class QueueDeadLetterCliCommands {
         Optional<String> jobType = run.call("queue.stats", run.fieldOf(QueueCliCommands.QUEUE))
                 .get("job_type")
                 .textIfAny();
-        int exitCode = jobType.isPresent() ? startJob(run, jobType.get(), payload) : publish(run, letter, payload);
+        int exitCode = jobType.isPresent()
+                ? startJob(run, jobType.get(), jobPayload(letter, payload))
+                : publish(run, letter, payload);
         if (run.has(REMOVE)) {
             Value removal = run.call(
                     "queue.remove",
@@ -65,9 +69,24 @@ final class QueueDeadLetterCliCommands {
         return exitCode;
     }
 
-    private static int startJob(CliInvocation run, String type, byte[] payload) {
-        CliRequestBuilder job =
-                new CliRequestBuilder().text("type", type).json("payload", new String(payload, StandardCharsets.UTF_8));
+    /** The message of a job wraps its payload. An edited copy of that whole message has the id of the job. */
+    private static String jobPayload(Value letter, byte[] edited) {
+        String document = new String(edited, StandardCharsets.UTF_8);
+        if (!(JsonValueParser.parse(document) instanceof Value.Structure)) {
+            return document;
+        }
+        // Unlike the parsed value, this keeps the digits of each number.
+        Value fields = new Value.Json(document.strip());
+        Value jobId = letter.get("headers").get("job_id");
+        boolean isWholeMessage = !jobId.isNull()
+                && fields.members().containsKey("payload")
+                && fields.get("id") instanceof Value.Text id
+                && id.value().equals(jobId.text());
+        return isWholeMessage ? JsonValueFormatter.of(fields.get("payload")) : document;
+    }
+
+    private static int startJob(CliInvocation run, String type, String payload) {
+        CliRequestBuilder job = new CliRequestBuilder().text("type", type).json("payload", payload);
         return CliResultPrinter.done(result -> "job " + result.get("id").text()).print(run, run.call("jobs.run", job));
     }
 

@@ -435,8 +435,10 @@ public final class BlockedClientRegistry {
          * in their order.
          */
         public void awaitTurn() {
-            for (WaitQueueEntry entry : entries) {
-                if (readyCheck.hasReady(entry.name.shard, entry.name.bytes.toArray())) {
+            for (int i = 0; i < entries.size(); i++) {
+                WaitQueueEntry entry = entries.get(i);
+                // The head overtakes nobody, and its attempt notices if the queue has just been deleted or migrated.
+                if (isAtHead(i) || readyCheck.hasReady(entry.name.shard, entry.name.bytes.toArray())) {
                     withWaitQueue(
                             entry.name,
                             waitQueue -> Objects.requireNonNull(waitQueue.first)

@@ -72,13 +72,19 @@ public final class QueueStatsSnapshot {
      */
     static QueueStatsSnapshot withWorkers(QueueService queueService, NativeRange name, int listedMax) {
         List<QueueStatsSnapshot> result = new ArrayList<>(1);
-        queueService.withLockedQueue(name, queue -> result.add(withWorkers(queue, queueService.access(), listedMax)));
+        ShardAccessor access = queueService.access();
+        QueueWorkers.Connections connections = QueueWorkers.Connections.of(access, name.toArray());
+        queueService.withLockedQueue(
+                name,
+                queue -> result.add(
+                        new QueueStatsSnapshot(queue, QueueWorkers.of(queue, connections, access, listedMax))));
         return result.getFirst();
     }
 
     /** Like {@link #withWorkers(QueueService, NativeRange, int)}, for a queue whose shard the caller has locked. */
     static QueueStatsSnapshot withWorkers(Queue queue, ShardAccessor access, int listedMax) {
-        return new QueueStatsSnapshot(queue, QueueWorkers.of(queue, access, listedMax));
+        return new QueueStatsSnapshot(
+                queue, QueueWorkers.of(queue, QueueWorkers.Connections.of(access, queue.name()), access, listedMax));
     }
 
     /**

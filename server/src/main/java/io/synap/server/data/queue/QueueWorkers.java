@@ -22,36 +22,66 @@ import org.jspecify.annotations.Nullable;
 record QueueWorkers(long count, List<Map<String, @Nullable Object>> listed) {
     static final int LISTED_MAX = 100;
 
+    /**
+     * The workers that the node knows. They are collected without the shard's lock, because there can be many.
+     *
+     * @param waiting one receive for each consumer name that has no subscription
+     */
+    record Connections(
+            List<UnackedDeliveryTracker.Holder> subscriptions,
+            List<ConnectedConsumer> waiting,
+            Map<Bytes, Integer> workersByName) {
+        static Connections of(ShardAccessor access, byte[] queue) {
+            List<UnackedDeliveryTracker.Holder> subscriptions =
+                    access.deliveries().subscriptions(queue);
+            Map<Bytes, Integer> workersByName = new HashMap<>();
+            subscriptions.forEach(each -> workersByName.merge(each.consumer().name(), 1, Integer::sum));
+            List<ConnectedConsumer> waiting = new ArrayList<>();
+            for (ConnectedConsumer consumer : access.waiters().waitingConsumers(queue)) {
+                if (workersByName.putIfAbsent(consumer.name(), 1) == null) {
+                    waiting.add(consumer);
+                }
+            }
+            return new Connections(subscriptions, waiting, workersByName);
+        }
+
+        /** Counts the names that also hold leases, by walking the smaller of the two sets. */
+        long countHolders(Queue queue) {
+            if (workersByName.size() <= queue.consumersInFlight()) {
+                return workersByName.keySet().stream()
+                        .filter(name -> queue.inFlightOf(name.toArray()) > 0)
+                        .count();
+            }
+            long[] count = {0};
+            queue.visitConsumersInFlight(
+                    queue.consumersInFlight(),
+                    (name, _) -> count[0] += workersByName.containsKey(Bytes.of(name)) ? 1 : 0);
+            return count[0];
+        }
+    }
+
     /** Reads a queue whose shard the caller has locked. */
-    static QueueWorkers of(Queue queue, ShardAccessor access, int listedMax) {
-        List<UnackedDeliveryTracker.Holder> subscriptions = access.deliveries().subscriptions(queue.name());
-        Map<Bytes, Integer> workersByName = new HashMap<>();
-        subscriptions.forEach(each -> workersByName.merge(each.consumer().name(), 1, Integer::sum));
+    static QueueWorkers of(Queue queue, Connections connections, ShardAccessor access, int listedMax) {
         List<Map<String, @Nullable Object>> listed = new ArrayList<>();
-        for (UnackedDeliveryTracker.Holder subscription :
-                subscriptions.subList(0, Math.min(listedMax, subscriptions.size()))) {
+        connections.subscriptions.stream().limit(listedMax).forEach(subscription -> {
             ConnectedConsumer consumer = subscription.consumer();
             // The queue knows only names, so it cannot tell which of several subscriptions holds a lease.
-            int inFlight = workersByName.getOrDefault(consumer.name(), 0) == 1
+            int inFlight = connections.workersByName.getOrDefault(consumer.name(), 0) == 1
                     ? queue.inFlightOf(consumer.name().toArray())
                     : subscription.count();
             listed.add(describe(consumer, inFlight, access));
-        }
-        long count = subscriptions.size();
-        for (ConnectedConsumer waiting : access.waiters().waitingConsumers(queue.name())) {
-            if (workersByName.putIfAbsent(waiting.name(), 1) == null && count++ < listedMax) {
-                listed.add(describe(waiting, queue.inFlightOf(waiting.name().toArray()), access));
-            }
-        }
-        long countedHolders = workersByName.keySet().stream()
-                .filter(name -> queue.inFlightOf(name.toArray()) > 0)
-                .count();
+        });
+        connections.waiting.stream()
+                .limit((long) listedMax - listed.size())
+                .forEach(each ->
+                        listed.add(describe(each, queue.inFlightOf(each.name().toArray()), access)));
         queue.visitConsumersInFlight(listedMax, (name, inFlight) -> {
-            if (listed.size() < listedMax && !workersByName.containsKey(Bytes.of(name))) {
+            if (listed.size() < listedMax && !connections.workersByName.containsKey(Bytes.of(name))) {
                 listed.add(describe(name, inFlight, null));
             }
         });
-        return new QueueWorkers(count + queue.consumersInFlight() - countedHolders, listed);
+        long onlyHolders = queue.consumersInFlight() - connections.countHolders(queue);
+        return new QueueWorkers(onlyHolders + connections.subscriptions.size() + connections.waiting.size(), listed);
     }
 
     private static Map<String, @Nullable Object> describe(

@@ -84,6 +84,14 @@ class FamilyCommandsTest {
                 .startsWith("job ");
         assertThat(shell.run("queue receive invoice --job-type --raw", "")).contains("\"payload\":{\"to\":\"ada\"}");
         assertThat(shell.run("queue dead list invoice --job-type -o json", "")).isEqualTo("[]\n");
+        replays("$ queue reject invoice 2 --job-type\nrejected\n");
+        String shown = shell.run("queue dead show invoice 2 --job-type --raw", "");
+        String message = shown.replace("<millis>", "1");
+        assertThat(shell.run("queue dead copy invoice 2 - --job-type --remove", message.replace("\"ada", "\"bob")))
+                .startsWith("job ");
+        assertThat(shell.run("queue receive invoice --job-type --raw", ""))
+                .contains("\"payload\":{\"to\":\"bob\"}")
+                .containsOnlyOnce("\"payload\"");
         assertThat(server.ask("DELETE /api/v1/jobs/invoice").has("http_status")).isFalse();
     }
 
