@@ -2,7 +2,6 @@ package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.wire.Value;
 import io.synap.extension.command.AsyncCall;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.StorageErrorMapper;
@@ -123,7 +122,7 @@ final class JobBatch {
         if (isEmpty()) {
             return Set.of();
         }
-        Optional<List<Value>> publishResponses;
+        Optional<List<JsonNode>> publishResponses;
         try {
             publishResponses = contents.tryCommit(toTransaction());
         } catch (SynapClientException e) {
@@ -136,7 +135,7 @@ final class JobBatch {
         }
         completions.forEach(this::onCompleted);
         Set<AsyncCall> refused = new HashSet<>();
-        Iterator<Value> responses = publishResponses.get().iterator();
+        Iterator<JsonNode> responses = publishResponses.get().iterator();
         starts.forEach((type, started) -> refused.addAll(onPublished(type, started, responses.next())));
         completions.keySet().forEach(type -> runs.enforceLimitsAfterCommit(contents, type));
         return refused;
@@ -202,7 +201,7 @@ final class JobBatch {
     }
 
     /** Answers the starts of a type. Returns those to execute again, because the queue has refused their messages. */
-    private List<AsyncCall> onPublished(JobType type, List<Start> started, Value response) {
+    private List<AsyncCall> onPublished(JobType type, List<Start> started, JsonNode response) {
         List<JobRun> unpublished =
                 started.stream().map(start -> start.job().run()).toList();
         List<JobRun> published = runs.onPublished(contents, type, unpublished, response);

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.BlockingQueues;
@@ -9,7 +10,6 @@ import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.Queues;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.transport.Caller;
-import io.synap.client.wire.Value;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.TextTruncation;
@@ -189,10 +189,10 @@ final class JobRunHistory {
         JobTransaction transaction = new JobTransaction().put(schedule);
         storeIfBuiltIn(contents, type, transaction);
         jobs.forEach(job -> transaction.publish(List.of(job)));
-        List<Value> responses = contents.commit(transaction);
+        List<JsonNode> responses = contents.commit(transaction);
         for (int i = 0; i < jobs.size(); i++) {
             JobRun run = jobs.get(i).run();
-            Value response = responses.get(i);
+            JsonNode response = responses.get(i);
             if (onPublished(contents, type, List.of(run), response).isEmpty()) {
                 JobRun cancelled = run.ended(JobRun.CANCELLED, refusalReason(response), store.nowMillis());
                 saveAndNotify(contents, type, List.of(cancelled), List.of());
@@ -207,16 +207,16 @@ final class JobRunHistory {
         }
     }
 
-    static String refusalReason(Value publishResponse) {
+    static String refusalReason(JsonNode publishResponse) {
         return "the queue has refused the message: "
-                + publishResponse.get("error").text();
+                + publishResponse.path("error").asText();
     }
 
     /**
      * Caches the message ids of published runs, and returns these runs; none if the queue has refused their messages.
      * The run tracker stores the ids later, or finds them again after a restart.
      */
-    List<JobRun> onPublished(JobStore.Contents contents, JobType type, List<JobRun> runs, Value response) {
+    List<JobRun> onPublished(JobStore.Contents contents, JobType type, List<JobRun> runs, JsonNode response) {
         List<Long> messageIds = JobTransaction.messageIdsOf(response);
         List<JobRun> published = new ArrayList<>();
         for (int i = 0; i < messageIds.size(); i++) {

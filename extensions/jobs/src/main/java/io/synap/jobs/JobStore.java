@@ -11,7 +11,6 @@ import io.synap.client.room.RoomInfo;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
-import io.synap.client.wire.Value;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.StorageCalls;
@@ -257,7 +256,7 @@ final class JobStore {
          * @return the queue's response to each {@link JobTransaction#publish}. Empty if nothing was executed, because
          *     another leader has written or a receipt is invalid; the cache is then refreshed
          */
-        Optional<List<Value>> tryCommit(JobTransaction transaction) {
+        Optional<List<JsonNode>> tryCommit(JobTransaction transaction) {
             createRoomIfAbsent();
             List<Item> changed = transaction.items();
             List<String> streamIds = nextStreamIds(changed.size());
@@ -289,7 +288,7 @@ final class JobStore {
         }
 
         /** @throws SynapException OVERLOADED if another leader has written */
-        List<Value> commit(JobTransaction transaction) {
+        List<JsonNode> commit(JobTransaction transaction) {
             return tryCommit(transaction).orElseThrow(CompactedTable::leaderChanged);
         }
 

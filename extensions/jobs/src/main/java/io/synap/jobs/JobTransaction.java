@@ -1,7 +1,9 @@
 package io.synap.jobs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -24,7 +26,7 @@ final class JobTransaction {
      *
      * @param lastOffset the offset of the last item
      */
-    record Outcome(long lastOffset, boolean hasRemoved, List<Value> publishResponses) {}
+    record Outcome(long lastOffset, boolean hasRemoved, List<JsonNode> publishResponses) {}
 
     private final List<JobStore.Item> items = new ArrayList<>();
     private final Map<String, List<String>> receiptsByQueue = new LinkedHashMap<>();
@@ -105,25 +107,26 @@ final class JobTransaction {
      * @throws SynapException the refusal of the items, or DURABILITY_UNKNOWN if only some steps may have written
      */
     Optional<Outcome> outcomeOf(Value reply) {
-        Value steps = reply.get("results");
-        if (steps.isNull()) {
+        // The reply is JSON text. Each access through Value would parse it again.
+        JsonNode steps = SnakeCaseJson.read(reply.bytes(), JsonNode.class).path("results");
+        if (!steps.isArray()) {
             return Optional.empty();
         }
-        List<Value> results = steps.elements();
-        Value events = results.getFirst().get("events");
-        if (events.isNull()) {
+        List<JsonNode> results = steps.valueStream().toList();
+        JsonNode events = results.getFirst().path("events");
+        if (!events.isArray()) {
             SynapException error = errorOf(results.getFirst()).orElseThrow();
             // Only these errors keep the later steps from writing.
             throw error.code().isCapacityRefusal() ? error : partlyExecuted(error);
         }
         int afterAcks = 1 + receiptsByQueue.size();
-        for (Value ack : results.subList(1, afterAcks)) {
+        for (JsonNode ack : results.subList(1, afterAcks)) {
             errorOf(ack).ifPresent(error -> {
                 throw partlyExecuted(error);
             });
         }
         return Optional.of(new Outcome(
-                events.elements().getLast().get("offset").integer(),
+                events.path(events.size() - 1).required("offset").asLong(),
                 !removedRuns.isEmpty() && errorOf(results.get(afterAcks)).isEmpty(),
                 results.subList(results.size() - publishes.size(), results.size())));
     }
@@ -135,20 +138,17 @@ final class JobTransaction {
     }
 
     /** Returns the error of a step; empty if it has succeeded. */
-    private static Optional<SynapException> errorOf(Value result) {
-        return result.get("code")
-                .textIfAny()
-                .map(code -> new SynapException(
-                        ErrorCode.valueOf(code), result.get("error").text()));
+    private static Optional<SynapException> errorOf(JsonNode result) {
+        String message = result.path("error").asText();
+        return Optional.ofNullable(result.path("code").textValue())
+                .map(code -> new SynapException(ErrorCode.valueOf(code), message));
     }
 
     /** Returns the message ids of a {@link #publish}; none if the queue has refused the messages. */
-    static List<Long> messageIdsOf(Value publishResponse) {
-        Value messages = publishResponse.get("messages");
-        return messages.isNull()
-                ? List.of()
-                : messages.elements().stream()
-                        .map(message -> Long.valueOf(message.get("message_id").text()))
-                        .toList();
+    static List<Long> messageIdsOf(JsonNode publishResponse) {
+        JsonNode messages = publishResponse.path("messages");
+        return messages.valueStream()
+                .map(message -> message.required("message_id").asLong())
+                .toList();
     }
 }
