@@ -225,7 +225,7 @@ public final class ExtensionDispatcher {
             // A long-running command queues only a no-op, and starts outside the sequencer when that has run.
             var _ = sequencer
                     .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
-                    .thenRun(handler::get);
+                    .thenCompose(_ -> handler.get().thenApply(_ -> true));
         } else {
             var _ = sequencer.submit(call.clientId(), () -> handler.get().thenApply(_ -> true));
         }
