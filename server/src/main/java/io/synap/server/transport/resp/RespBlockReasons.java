@@ -56,7 +56,7 @@ public final class RespBlockReasons {
     private int reasons;
     private boolean yieldedToWaiters;
     private volatile @Nullable SuspendedCommand suspension;
-    /** The log position of the last system record when the suspension began. */
+    /** The log position of the last system record before the suspended command began. */
     private long systemRecordPosition;
 
     RespBlockReasons(RespConnection connection, EventExecutor eventLoop) {
@@ -181,7 +181,8 @@ public final class RespBlockReasons {
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
         connection.client().authState().noteSubscriptionOrWait();
         suspension = started;
-        systemRecordPosition = connection.loop().node().records().lastWritePosition();
+        // The command has already handed its change to another thread, which may have written it.
+        systemRecordPosition = connection.loop().systemRecordPositionBeforeBatch();
         add(SUSPENDED);
         return started;
     }

@@ -80,6 +80,8 @@ public final class RespEventLoop {
     private long commandCount;
     /** The log position of the last write that has been attributed to a client. */
     private long lastRecordedWritePosition;
+    /** The log position of the last system record when the latest batch began. */
+    private long systemRecordPositionBeforeBatch;
     /** The log position on which the replies of the last batch depend; 0 for none. */
     private long batchSyncPosition;
 
@@ -267,6 +269,10 @@ public final class RespEventLoop {
         return connection.client().lastWritePosition();
     }
 
+    long systemRecordPositionBeforeBatch() {
+        return systemRecordPositionBeforeBatch;
+    }
+
     /**
      * Attributes the event loop's latest write to this connection, if it was not attributed yet. WAIT uses that log
      * position.
@@ -304,6 +310,7 @@ public final class RespEventLoop {
             RespConnection connection, long start, long end, long startNanos, @Nullable RequestSpan span) {
         long commandCountBefore = commandCount;
         lastRecordedWritePosition = access.lastWritePosition();
+        systemRecordPositionBeforeBatch = node().records().lastWritePosition();
         access.refreshClockAndBudget();
         pauseGate.refresh();
         slowTimer.beginBatch(startNanos, end);
