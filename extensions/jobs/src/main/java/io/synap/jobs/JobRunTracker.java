@@ -344,7 +344,8 @@ final class JobRunTracker {
         // Messages were also removed, purged or dropped as dead letters, so this one may not have been acknowledged.
         if (counts.removed() > previousCounts.removed()
                 || counts.purged() > previousCounts.purged()
-                || counts.deadLettered() - previousCounts.deadLettered() > queue.deadLetters()) {
+                || counts.deadLettered() - previousCounts.deadLettered()
+                        > queue.deadLetters() + counts.redriven() - previousCounts.redriven()) {
             return run.with(state.withStatus(
                     JobRun.UNKNOWN,
                     "its message has left the queue while some were acknowledged and some removed",
