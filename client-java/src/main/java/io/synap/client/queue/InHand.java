@@ -62,8 +62,11 @@ final class InHand<T> {
         /** A handler is processing the message. */
         record AtWork<T>() implements Arrival<T> {}
 
-        /** The message was already processed, so the item only needs its ack. */
-        record Handled<T>(Held<T> item) implements Arrival<T> {}
+        /** The message was already processed, so it only needs its ack. */
+        record Handled<T>() implements Arrival<T> {}
+
+        /** As {@link Handled}, but the item has its own acknowledgement, such as the result of a job. */
+        record Completed<T>(Held<T> item) implements Arrival<T> {}
     }
 
     /**
@@ -89,7 +92,7 @@ final class InHand<T> {
         Processed processed = processedUnacked.remove(id);
         if (processed != null && processed.publishedMillis == delivery.received().publishedMillis) {
             item.acknowledgement = processed.acknowledgement;
-            return new Arrival.Handled<>(item);
+            return item.acknowledgement == null ? new Arrival.Handled<>() : new Arrival.Completed<>(item);
         }
         inFlight.put(id, item);
         return new Arrival.New<>(item);

@@ -235,9 +235,11 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                 // The redelivery of a message that a handler already has needs no action.
                 if (arrival instanceof InHand.Arrival.New<T> first) {
                     items.add(first.item());
-                } else if (arrival instanceof InHand.Arrival.Handled<T> handled) {
+                } else if (arrival instanceof InHand.Arrival.Handled<T>) {
                     // This is a redelivery of a message that was processed, so only the ack is missing.
-                    acknowledger.acknowledge(handled.item());
+                    acknowledger.acknowledge(new Held<>(delivery, acknowledger.nextLeaseDeadlineNanos()));
+                } else if (arrival instanceof InHand.Arrival.Completed<T> completed) {
+                    acknowledger.acknowledge(completed.item());
                 }
             }
             boolean shouldRelease;
