@@ -188,15 +188,15 @@ final class JobScheduler {
         if (!schedule.skipsOverlap() || dueTicks == 0) {
             return 0;
         }
-        if (hasOpenRun(contents, schedule)) {
-            // The history lags behind a worker that only acknowledges.
+        if (hasRun(contents, schedule, JobStore.Group.OPEN) || hasRun(contents, schedule, JobStore.Group.DEAD)) {
+            // The history lags behind a worker that only acknowledges, and behind a redrive.
             runTracker.synchronize(contents, type);
         }
-        return hasOpenRun(contents, schedule) ? dueTicks : dueTicks - 1;
+        return hasRun(contents, schedule, JobStore.Group.OPEN) ? dueTicks : dueTicks - 1;
     }
 
-    private static boolean hasOpenRun(JobStore.Contents contents, JobSchedule schedule) {
-        return contents.runs(schedule.type(), JobStore.Group.OPEN).stream()
+    private static boolean hasRun(JobStore.Contents contents, JobSchedule schedule, JobStore.Group group) {
+        return contents.runs(schedule.type(), group).stream()
                 .anyMatch(run -> run.schedule().equals(schedule.id()));
     }
 }

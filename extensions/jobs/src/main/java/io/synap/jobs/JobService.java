@@ -179,7 +179,9 @@ public final class JobService implements ExtensionService {
 
     private void refreshOrEndWaits() {
         try {
-            jobStore.runLocked(_ -> {});
+            // A reload of the store does not report the runs that the primary has removed.
+            jobStore.runLocked(contents ->
+                    waiters.endIf(id -> contents.find(JobRun.class, id).isEmpty()));
         } catch (SynapClientException e) {
             // This node cannot read the runs any more, for example after a shard migration. The clients wait elsewhere.
             waiters.endAll();

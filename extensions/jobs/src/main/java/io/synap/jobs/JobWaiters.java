@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -112,14 +113,22 @@ final class JobWaiters implements JobStore.RunListener {
 
     /** Answers all waiters with the current state, so that they continue at the next leader. */
     void endAll() {
-        List<AwaitedRun> all;
+        endIf(_ -> true);
+    }
+
+    /** Answers the waiters of the runs with these ids with the last known state, so that they ask again. */
+    void endIf(Predicate<String> ids) {
+        List<AwaitedRun> ended;
         synchronized (this) {
-            all = List.copyOf(awaitedRuns.values());
-            awaitedRuns.clear();
-            waiterCount = 0;
-            payloadBytes = 0;
+            ended = awaitedRuns.values().stream()
+                    .filter(awaited -> ids.test(awaited.run.id()))
+                    .toList();
+            for (AwaitedRun awaited : ended) {
+                awaitedRuns.remove(awaited.run.id());
+                awaited.waiters.values().forEach(this::release);
+            }
         }
-        all.forEach(awaited -> answer(awaited, Optional::empty));
+        ended.forEach(awaited -> answer(awaited, Optional::empty));
     }
 
     @Override

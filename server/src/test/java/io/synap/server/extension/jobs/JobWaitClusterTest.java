@@ -4,7 +4,10 @@ import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
 import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -16,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Waits for jobs through a follower of three members. */
+/** Waits for jobs on other nodes than the leader. */
 @Tag("ci")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class JobWaitClusterTest {
@@ -59,6 +62,28 @@ class JobWaitClusterTest {
             socket.send("jobs.get_run", "{'id':'mail:moved','wait_ms':60000}");
             complete(cluster, follower, 8);
             assertThat(succeeded(socket.next()).path("result").asInt()).isEqualTo(8);
+        }
+    }
+
+    @Test
+    void waitOnAReplicaEndsWhenThePrimaryRemovesTheRun(@TempDir Path folder) throws InterruptedException, IOException {
+        try (TestServer primary = TestServer.restarting(folder.resolve("primary"), "resp.enabled=false");
+                TestServer replica = TestServer.restarting(folder.resolve("replica"), "resp.enabled=false");
+                TestHttpClient http = new TestHttpClient()) {
+            var _ = primary.ask("POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
+            var _ = primary.ask("POST /api/v1/jobs/mail/run {\"key\":\"k\"}");
+            int port = primary.ask("GET /api/v1/replication").path("port").asInt();
+            var _ = replica.ask("POST /api/v1/replication/follow {\"address\":\"127.0.0.1:" + port + "\"}");
+            Eventually.until(() -> replica.ask("GET /api/v1/jobs/runs/mail:k").has("id"));
+            try (JsonWebSocketClient socket = new JsonWebSocketClient(http, replica.httpPort(), "/ws", null)) {
+                socket.send("jobs.get_run", "{'id':'mail:k','wait_ms':60000}");
+                // A connection keeps its order, so the wait has begun when this has its reply.
+                var _ = succeeded(socket.ask("jobs.get_type", "{'type':'mail'}"));
+
+                var _ = primary.ask("DELETE /api/v1/jobs/mail");
+
+                assertThat(succeeded(socket.next()).path("id").asText()).isEqualTo("mail:k");
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.synap.server.extension.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,6 +17,7 @@ import io.synap.server.Eventually;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import java.lang.reflect.Proxy;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -119,6 +121,19 @@ class SchedulesTest {
         jobs.queues.ack(jobs.receive());
         pass(Duration.ofSeconds(1));
         assertThat(jobs.ids()).isEqualTo(ticks(4));
+    }
+
+    @Test
+    void scheduleThatSkipsOverlapsPublishesNothingJustAfterItsJobWasRedriven() {
+        create("'cron':'* * * * * *','overlap':'skip'");
+        pass(Duration.ofSeconds(1));
+        jobs.queues.reject(jobs.receive(), "no route");
+        var _ = jobs.await(URLEncoder.encode(ticks(1).getFirst(), UTF_8), "dead");
+
+        jobs.queues.deadLetters().redrive(jobs.name, List.of(1L));
+        pass(Duration.ofSeconds(1));
+
+        assertThat(jobs.ids()).isEqualTo(ticks(1));
     }
 
     @Test
