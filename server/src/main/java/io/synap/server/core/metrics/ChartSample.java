@@ -2,6 +2,7 @@ package io.synap.server.core.metrics;
 
 import static java.util.Map.entry;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,12 @@ final class ChartSample implements MetricFamilies {
         if (line != null) {
             sum(server(line), values, counters);
         }
+    }
+
+    /** A slow sample delays the following ones, so a shard group that hangs must not hold it up. */
+    @Override
+    public Duration remoteTimeout() {
+        return Duration.ofMillis(100);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.synap.server.core.metrics;
 
+import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
@@ -17,6 +18,11 @@ public interface MetricFamilies {
 
     /** Adds a value that only grows while the server runs. The name ends with {@code _total}. */
     void counter(String name, String help, Consumer<Points<Number>> values);
+
+    /** How long a source may wait for other shard groups before it uses their last known values. */
+    default Duration remoteTimeout() {
+        return Duration.ofSeconds(2);
+    }
 
     /** Adds a counter that scrapes leave out, because it can also decrease, as when a queue is deleted. */
     default void chartCounter(String name, Consumer<Points<Number>> values) {}

@@ -9,6 +9,7 @@ import io.synap.protocol.oplog.TopicOperation.Source;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.topology.SharedTopic;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +27,6 @@ final class TopicGaugeReader implements TopicGaugeSource {
     private static final int PAGE_SIZE = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicGaugeReader.class);
-
-    /** The timeout of one scrape's RPCs to other shard groups. */
-    private static final long REMOTE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     private final DataNode node;
 
@@ -57,8 +55,8 @@ final class TopicGaugeReader implements TopicGaugeSource {
     }
 
     @Override
-    public void groups(Consumer<Group> action) {
-        long deadline = System.nanoTime() + REMOTE_NANOS_MAX;
+    public void groups(Duration remoteTimeout, Consumer<Group> action) {
+        long deadline = System.nanoTime() + remoteTimeout.toNanos();
         Map<Bytes, Optional<PartitionStats>> scrapeStats = new HashMap<>();
         ExclusiveGroupService groups = newTopicService()
                 .withRemoteStats(rooms -> fetchRemoteStats(rooms, deadline, scrapeStats))

@@ -1,5 +1,6 @@
 package io.synap.server.data.topic;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -21,7 +22,7 @@ interface TopicGaugeSource {
     record Partition(String topic, int number, long events, long bytes, long nextOffset) {}
 
     /** Visits all groups, ordered by name. */
-    void groups(Consumer<Group> action);
+    void groups(Duration remoteTimeout, Consumer<Group> action);
 
     /** Visits all partitions, ordered by topic and number. */
     void partitions(Consumer<Partition> action);

@@ -50,7 +50,7 @@ public final class TopicMetrics implements MetricSource {
         BoundedSeries members = new BoundedSeries("group", "topic");
         BoundedSeries lags = new BoundedSeries("group", "topic");
         BoundedSeries offsets = new BoundedSeries("group", "topic", "partition");
-        gauges.groups(group -> {
+        gauges.groups(families.remoteTimeout(), group -> {
             members.add(group.members(), () -> List.of(group.name(), group.source()));
             lags.add(group.lag(), () -> List.of(group.name(), group.source()));
             for (int i = 0; i < group.committed().size(); i++) {

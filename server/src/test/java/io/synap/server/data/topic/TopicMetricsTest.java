@@ -6,6 +6,7 @@ import io.synap.server.config.MetricsConfig;
 import io.synap.server.core.metrics.ExpositionFormat;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class TopicMetricsTest {
     private static final TopicGaugeSource FIGURES = new TopicGaugeSource() {
         @Override
-        public void groups(Consumer<Group> action) {
+        public void groups(Duration remoteTimeout, Consumer<Group> action) {
             action.accept(new Group("a", "orders", 2, 7, List.of(10L, -1L)));
             action.accept(new Group("b", "orders", 1, 5, List.of(3L)));
             action.accept(new Group("c", "log", 4, 1, List.of(8L)));
