@@ -54,7 +54,7 @@ test('alerts are one list, which folds all but the first', async ({ page }) => {
 /** Moves the pointer over a chart, from the present to the past, until the legend has the text. */
 async function hasPoint(figure: Locator, text: string): Promise<boolean> {
   const area = figure.locator('.u-over');
-  for (let x = ((await area.boundingBox())?.width ?? 0) - 1; x > 0; x -= 3) {
+  for (let x = ((await area.boundingBox())?.width ?? 0) - 1; x > 0; x--) {
     await area.hover({ position: { x, y: 20 } });
     if ((await figure.getByRole('list').innerText()).replace(/\s+/g, ' ').includes(text)) return true;
   }
@@ -65,7 +65,9 @@ test('the chart of a queue shows what happened before its page was opened', asyn
   await api.queues.create('burst');
   await api.queues.publishAll('burst', Array(37).fill({ payload: 'a' }));
   const sampled = () => api.http<{ charts: Samples }>('GET', '/api/v1/queues/burst', { query: { charts_ms: 60_000 } });
-  await expect.poll(async () => (await sampled()).charts.lines.depth).toContain(37);
+  // On a server that has run for minutes, one sample is only a few pixels wide, and later points shift it past the pointer.
+  const samplesOfTheBurst = async () => (await sampled()).charts.lines.depth?.filter((depth) => depth === 37).length;
+  await expect.poll(samplesOfTheBurst).toBeGreaterThan(1);
   await api.command('queue.purge', { queue: 'burst' });
 
   await page.goto('/#/queues?name=burst');

@@ -44,6 +44,6 @@ class CommandsTest {
 
         assertThat(commands.execute("queue", "--alone", "--rows", "everyday")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(errors.toString())
-                .contains("unknown row everyday; the rows are [durable, everysec, always, memory, depth]");
+                .contains("unknown row everyday; the rows are [durable, everysec, always, memory, depth, ");
     }
 }

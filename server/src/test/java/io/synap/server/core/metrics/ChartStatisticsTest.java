@@ -67,26 +67,29 @@ class ChartStatisticsTest {
                     .toIterable()
                     .contains("used_bytes", "messages_bytes", "queues_bytes", "resident_bytes", "heap_used_bytes")
                     .contains("http_connections", "resp_connections", "websocket_connections", "sse_connections");
-
-            String reader = http.ask(server, ADMIN, """
-                POST /api/v1/auth/tokens \
-                {"username":"ann","permissions":[{"resource":"queue:mail","actions":["read"]}]}\
-                """).path("token").asText();
-            assertThat(http.ask(server, reader, "GET /api/v1/queues/mail" + CHARTS)
-                            .at("/charts/lines")
-                            .fieldNames())
-                    .toIterable()
-                    .containsExactly(
-                            "acked_per_second",
-                            "dead_lettered_per_second",
-                            "dead_letters",
-                            "depth",
-                            "in_flight",
-                            "published_per_second");
-            assertThat(http.ask(server, reader, "GET /metrics/summary" + CHARTS)
-                            .path("http_status")
-                            .asInt())
-                    .isEqualTo(403);
+            assertReaderOfAQueueSeesOnlyItsCharts(http, server);
         }
+    }
+
+    private static void assertReaderOfAQueueSeesOnlyItsCharts(TestHttpClient http, TestServer server) throws Exception {
+        String reader = http.ask(server, ADMIN, """
+            POST /api/v1/auth/tokens \
+            {"username":"ann","permissions":[{"resource":"queue:mail","actions":["read"]}]}\
+            """).path("token").asText();
+        assertThat(http.ask(server, reader, "GET /api/v1/queues/mail" + CHARTS)
+                        .at("/charts/lines")
+                        .fieldNames())
+                .toIterable()
+                .containsExactly(
+                        "acked_per_second",
+                        "dead_lettered_per_second",
+                        "dead_letters",
+                        "depth",
+                        "in_flight",
+                        "published_per_second");
+        assertThat(http.ask(server, reader, "GET /metrics/summary" + CHARTS)
+                        .path("http_status")
+                        .asInt())
+                .isEqualTo(403);
     }
 }

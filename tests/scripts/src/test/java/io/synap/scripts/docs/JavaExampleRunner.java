@@ -28,28 +28,6 @@ final class JavaExampleRunner {
     private static final Pattern PAGES = Pattern.compile("docs/clients/java(?!-embedded|-testing|-spring).*");
     private static final String ADDRESS = "127.0.0.1:15500";
     private static final Pattern RUNS = Pattern.compile(ADDRESS + "|\\.(create|getOrCreate|declare)\\w*\\(");
-    private static final String SOURCE = """
-        %s
-        import java.time.*;
-        import java.util.*;
-        import java.util.concurrent.*;
-
-        public class Example%d {
-            SynapClient client = SynapClient.connect("%s");
-
-            public void run() throws Exception {
-                try {
-                    statements();
-                } finally {
-                    client.close();
-                }
-            }
-
-            void statements() throws Exception {
-                %s
-            }
-        }
-        """;
 
     private JavaExampleRunner() {}
 
@@ -97,7 +75,7 @@ final class JavaExampleRunner {
                     .text()
                     .lines()
                     .collect(Collectors.partitioningBy(line -> line.startsWith("import "), Collectors.joining("\n")));
-            String source = SOURCE.formatted(parts.get(true) + clientImports, i, ADDRESS, parts.get(false));
+            String source = source(parts.get(true) + clientImports, i, parts.get(false));
             Path file = folder.resolve("Example" + i + ".java");
             arguments.add(Files.writeString(file, source.replace(ADDRESS, "127.0.0.1:" + port))
                     .toString());
@@ -115,5 +93,30 @@ final class JavaExampleRunner {
                     .map(name -> "\nimport " + name + ".*;")
                     .collect(Collectors.joining());
         }
+    }
+
+    private static String source(String imports, int number, String statements) {
+        return """
+            %s
+            import java.time.*;
+            import java.util.*;
+            import java.util.concurrent.*;
+
+            public class Example%d {
+                SynapClient client = SynapClient.connect("%s");
+
+                public void run() throws Exception {
+                    try {
+                        statements();
+                    } finally {
+                        client.close();
+                    }
+                }
+
+                void statements() throws Exception {
+                    %s
+                }
+            }
+            """.formatted(imports, number, ADDRESS, statements);
     }
 }

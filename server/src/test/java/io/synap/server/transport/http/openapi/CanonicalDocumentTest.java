@@ -40,6 +40,10 @@ final class CanonicalDocumentTest {
             return schema.path("type").toString().contains('"' + type + '"');
         }
 
+        boolean isListOf(String type) {
+            return new Member(name, schema.path("items"), description).is(type);
+        }
+
         @Override
         public String toString() {
             return name + ": " + description;
@@ -135,7 +139,7 @@ final class CanonicalDocumentTest {
                 .isEmpty();
         assertThat(members().stream()
                         .filter(member -> MILLIS.matcher(member.name()).matches())
-                        .filter(member -> !member.is("integer") && !member.is("number"))
+                        .filter(member -> !member.is("integer") && !member.is("number") && !member.isListOf("integer"))
                         .map(Member::toString)
                         .distinct())
                 .as("times that are no numbers")
