@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.http.CommandSamples;
 import java.io.IOException;
@@ -33,6 +34,12 @@ final class CatalogueComparison {
             CommandSpec command = CommandCatalogue.find(sample.split(" ", 2)[0]);
             if (command == null || command.domain() == PermissionDomain.ADMIN) {
                 continue;
+            }
+            if (command.name().equals("stream.redrive_state")) {
+                // The redrive of the previous sample runs in the background.
+                for (MatrixClient client : List.of(single, other)) {
+                    Eventually.holds(() -> !client.send(sample).path("active").asBoolean());
+                }
             }
             JsonNode expected = single.send(sample);
             JsonNode actual = other.send(sample);
