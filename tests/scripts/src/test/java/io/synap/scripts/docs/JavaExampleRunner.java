@@ -75,7 +75,7 @@ final class JavaExampleRunner {
                     .text()
                     .lines()
                     .collect(Collectors.partitioningBy(line -> line.startsWith("import "), Collectors.joining("\n")));
-            String source = source(parts.get(true) + clientImports, i, parts.get(false));
+            String source = source(parts.get(true) + clientImports, i, parts.getOrDefault(false, ""));
             Path file = folder.resolve("Example" + i + ".java");
             arguments.add(Files.writeString(file, source.replace(ADDRESS, "127.0.0.1:" + port))
                     .toString());
