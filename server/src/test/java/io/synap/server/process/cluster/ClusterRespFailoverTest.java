@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,14 +76,21 @@ class ClusterRespFailoverTest {
         return connect(member, "AUTH root a-long-password", command);
     }
 
+    /** The helper of {@link ClusterProcesses} connects without TLS. */
+    private int leader() throws IOException {
+        for (int member = 0; member < ClusterProcesses.COUNT; member++) {
+            if (ClusterProcesses.leads(connect(member).call("ROLE"))) {
+                return member;
+            }
+        }
+        throw new AssertionError("no member leads" + members.logs());
+    }
+
     @Test
     void clientsOfFollowersSurviveFailoverUnlessTheyHadWritesInFlightOrStateOnTheOldLeader() throws Exception {
         RespClient admin = connect(0);
         Eventually.holds(() -> "OK".equals(admin.call("SET", "key", "value")));
-        String info = String.valueOf(admin.call("INFO", "server"));
-        int leader = IntStream.range(0, ClusterProcesses.COUNT)
-                .filter(i -> info.contains("tcp_port:" + members.get(i).respPort()))
-                .sum();
+        int leader = leader();
         admin.call("ACL", "SETUSER", "root", "on", ">a-long-password", "~*", "&*", "+@all");
         root(leader, "ACL SETUSER app on >a-long-password ~app:* &app:* +@all");
         List<Survivor> survivors = List.of(new Survivor((leader + 1) % 3), new Survivor((leader + 2) % 3));
