@@ -7,6 +7,8 @@ import io.synap.server.process.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -132,11 +134,29 @@ class ClusterSpareTest {
         String all =
                 IntStream.range(0, 6).mapToObj(members::node).collect(Collectors.joining(",", "cluster.nodes=[", "]"));
         IntStream.range(0, 6).parallel().forEach(each -> members.start(each, all));
-        members.awaitLog(5, "stands by as a spare, beside 5 voters");
-        assertThat(members.call(5, "SET", "a", "1")).isEqualTo("OK");
+        int spare = awaitSpareBesideFiveVoters();
+        members.awaitLog(spare, "stands by as a spare, beside 5 voters");
+        assertThat(members.call(spare, "SET", "a", "1")).isEqualTo("OK");
 
-        Eventually.until(() ->
-                members.http(0, "POST", "/cluster/remove", "{\"node\":\"n4\"}").startsWith("200"));
-        members.awaitLog(5, "is a member of the cluster, which has 5");
+        int removed = spare == 4 ? 5 : 4;
+        Eventually.until(() -> members.http(0, "POST", "/cluster/remove", "{\"node\":\"n" + removed + "\"}")
+                .startsWith("200"));
+        members.awaitLog(spare, "is a member of the cluster, which has 5");
+    }
+
+    /** The spare is n5, unless an initial voter starts after the first election and n5 joins before it. */
+    private int awaitSpareBesideFiveVoters() {
+        Pattern voters = Pattern.compile("\"role\":\"(" + VOTES + ")\",\"answers\":true");
+        Pattern spares = Pattern.compile("\"name\":\"n(\\d)\"[^}]*\"role\":\"spare\",\"answers\":true");
+        int[] spare = {-1};
+        Eventually.untilAskingRarely(() -> {
+            String status = members.status(0);
+            Matcher found = spares.matcher(status);
+            if (voters.matcher(status).results().count() == 5 && found.find()) {
+                spare[0] = Integer.parseInt(found.group(1));
+            }
+            return spare[0] >= 0;
+        });
+        return spare[0];
     }
 }
