@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -8,6 +9,7 @@ import io.synap.protocol.oplog.Incarnations;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.server.DelayedQuorum;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
@@ -46,6 +48,7 @@ final class RestoredServerTest {
 
     @Test
     void wideNumbersSurviveTheLogAndASnapshotAndAreAcceptedAsArguments() throws Exception {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no server bootstraps from restored data");
         start("data").close();
         BackupCreator.create(folder.resolve("data"), new DiskFileStore(), folder.resolve("backup"));
         BackupRestorer.restore(

@@ -1,11 +1,13 @@
 package io.synap.server.core.tiering;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.raft.RaftProvider;
+import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.NodeHistory;
@@ -124,6 +126,7 @@ class HistoryMergingTest {
     /** An earlier release can open the data until the level is raised. */
     @Test
     void singleServerKeepsItsFeatureLevelWhileItsFilesTakeLittleMemory() throws IOException {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb")) {
             sealSmallFiles(server, "r", 40);
 

@@ -256,12 +256,13 @@ final class WebSocketSubscriptionsTest {
                         client.command("stream.publish", EVENT.formatted(i));
                     }
                 }
+                // A drop resets the connection, which can discard a request that the server has not read.
+                for (int i = 0; i < 20; i++) {
+                    assertThat(json(steady).path("offset").asInt(-1)).isEqualTo(round * 20 + i);
+                }
                 for (RawWebSocketClient each : all) {
                     each.drop();
                 }
-            }
-            for (int i = 0; i < rounds * 20; i++) {
-                assertThat(json(steady).path("offset").asInt(-1)).isEqualTo(i);
             }
             // Asked again and again; the test's timeout bounds it.
             while (!steady.ask("client.list", "{}").contains("'count':2")) {
