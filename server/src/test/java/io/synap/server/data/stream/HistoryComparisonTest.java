@@ -28,6 +28,9 @@ class HistoryComparisonTest {
     /** Matches times and epochs, which differ between rooms. The lookahead only speeds up the search. */
     private static final Pattern VARYING = Pattern.compile("(?=[\\d:])(?:\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:))");
 
+    /** Matches the fields that count chunks, which a merge of history files combines. */
+    private static final Pattern LAYOUT = Pattern.compile("radix-tree-keys, \\d+, radix-tree-nodes, \\d+");
+
     private final SplittableRandom random = new SplittableRandom(TestSeed.get());
     private int lastId;
 
@@ -60,12 +63,16 @@ class HistoryComparisonTest {
         if (actual.equals(expected)) {
             return;
         }
-        expected = VARYING.matcher(expected).replaceAll("");
-        actual = VARYING.matcher(actual).replaceAll("");
+        expected = comparable(expected);
+        actual = comparable(actual);
         if (!actual.equals(expected)) {
             assertThat(shortened(actual)).as(shortened(command)).isEqualTo(shortened(expected));
             assertThat(actual).as(shortened(command)).isEqualTo(expected);
         }
+    }
+
+    private static String comparable(String reply) {
+        return LAYOUT.matcher(VARYING.matcher(reply).replaceAll("")).replaceAll("");
     }
 
     private static String shortened(String text) {
