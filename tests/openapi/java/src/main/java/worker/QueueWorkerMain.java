@@ -46,7 +46,7 @@ public final class QueueWorkerMain {
             }
         }
 
-        var stats = queues.queueStats(QUEUE, null).getStats();
+        var stats = queues.queueStats(QUEUE, null, null).getStats();
         expect(List.of(6, 42), sums);
         expect(0L, stats.getDepth());
         expect(1L, stats.getDeadLetters());
