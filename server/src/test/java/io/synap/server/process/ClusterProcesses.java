@@ -240,12 +240,11 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Waits until all members vote and answer. */
     public void awaitVoters() {
-        Pattern votes = Pattern.compile("\"role\":\"(leader|voter)\",\"answers\":true");
         // One that has lost its data is listed until it is removed, but does not answer reads before it was added
         // again.
         startMissing();
         Eventually.untilAskingRarely(
-                () -> votes.matcher(status(awaitLeader())).results().count() == COUNT);
+                () -> answering(awaitLeader(), "leader|voter").size() == COUNT);
     }
 
     public ServerProcess get(int member) {
@@ -333,11 +332,18 @@ public final class ClusterProcesses implements AutoCloseable {
         return http(member, "GET", "/cluster", "");
     }
 
-    /** Waits until a member shows another one as answering, in a role such as {@code leader|voter}. */
+    /** Returns the members that a member shows as answering, in a role such as {@code leader|voter}. */
+    public List<Integer> answering(int byMember, String role) {
+        return Pattern.compile("\"name\":\"n(\\d)\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true")
+                .matcher(status(byMember))
+                .results()
+                .map(each -> Integer.parseInt(each.group(1)))
+                .toList();
+    }
+
+    /** Waits until a member shows another one as {@link #answering}. */
     public void awaitShown(int byMember, int member, String role) {
-        Pattern state =
-                Pattern.compile("\"name\":\"n" + member + "\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true");
-        Eventually.untilAskingRarely(() -> state.matcher(status(byMember)).find());
+        Eventually.untilAskingRarely(() -> answering(byMember, role).contains(member));
     }
 
     /** Waits until a member has logged a text since its process was started. */
@@ -358,10 +364,20 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Waits until a member says that it leads. */
     public int awaitLeader() {
+        return awaitLeader(member -> connect(member, ROLE_MILLIS_MAX));
+    }
+
+    /** Opens a connection to a member, for example with TLS. */
+    public interface Connector {
+        RespClient connect(int member) throws IOException;
+    }
+
+    /** As {@link #awaitLeader()}, on the connections of {@code connector}. */
+    public int awaitLeader(Connector connector) {
         int[] leader = {-1};
         try {
             Eventually.untilAskingRarely(() -> {
-                leader[0] = leader();
+                leader[0] = leader(connector);
                 return leader[0] >= 0;
             });
         } catch (AssertionError e) {
@@ -377,9 +393,9 @@ public final class ClusterProcesses implements AutoCloseable {
                 .collect(Collectors.joining());
     }
 
-    private int leader() {
+    private static int leader(Connector connector) {
         for (int i = 0; i < COUNT; i++) {
-            try (RespClient client = connect(i, ROLE_MILLIS_MAX)) {
+            try (RespClient client = connector.connect(i)) {
                 if (leads(client.call("ROLE"))) {
                     return i;
                 }

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
@@ -329,16 +330,16 @@ class MemberSessionClusterTest {
     }
 
     /** Returns a WebSocket on the follower, for whose write the forwarder has reached group 2 through the proxy. */
-    private JsonWebSocketClient socketThrough(String forwarder, LateDeliveryProxy proxy, String write)
-            throws InterruptedException {
+    private JsonWebSocketClient socketThrough(String forwarder, LateDeliveryProxy proxy, String write) {
         ShardGroupTopology groups = cluster.node(forwarder).groups();
         // Each poll of the other group sets its real port again.
         groups.addLeaderListener(polled -> groups.setLeader(2, at(polled, proxy.port(), 0)));
         groups.setLeader(2, null);
-        JsonWebSocketClient socket;
-        do {
-            socket = cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.set", write);
-        } while (!proxy.has(LINK));
-        return socket;
+        AtomicReference<JsonWebSocketClient> socket = new AtomicReference<>();
+        Eventually.holds(() -> {
+            socket.set(cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.set", write));
+            return proxy.has(LINK);
+        });
+        return socket.get();
     }
 }

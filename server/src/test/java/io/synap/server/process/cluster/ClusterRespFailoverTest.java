@@ -76,21 +76,11 @@ class ClusterRespFailoverTest {
         return connect(member, "AUTH root a-long-password", command);
     }
 
-    /** The helper of {@link ClusterProcesses} connects without TLS. */
-    private int leader() throws IOException {
-        for (int member = 0; member < ClusterProcesses.COUNT; member++) {
-            if (ClusterProcesses.leads(connect(member).call("ROLE"))) {
-                return member;
-            }
-        }
-        throw new AssertionError("no member leads" + members.logs());
-    }
-
     @Test
     void clientsOfFollowersSurviveFailoverUnlessTheyHadWritesInFlightOrStateOnTheOldLeader() throws Exception {
         RespClient admin = connect(0);
         Eventually.holds(() -> "OK".equals(admin.call("SET", "key", "value")));
-        int leader = leader();
+        int leader = members.awaitLeader(this::connect);
         admin.call("ACL", "SETUSER", "root", "on", ">a-long-password", "~*", "&*", "+@all");
         root(leader, "ACL SETUSER app on >a-long-password ~app:* &app:* +@all");
         List<Survivor> survivors = List.of(new Survivor((leader + 1) % 3), new Survivor((leader + 2) % 3));

@@ -6,9 +6,9 @@ import io.synap.server.Eventually;
 import io.synap.server.process.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -135,6 +135,10 @@ class ClusterSpareTest {
                 IntStream.range(0, 6).mapToObj(members::node).collect(Collectors.joining(",", "cluster.nodes=[", "]"));
         IntStream.range(0, 6).parallel().forEach(each -> members.start(each, all));
         int spare = awaitSpareBesideFiveVoters();
+        if (spare != 5) {
+            // Only a voter that starts after the first election can lose its place to the sixth name.
+            assertThat(members.get(spare).log()).contains("has lost its data");
+        }
         members.awaitLog(spare, "stands by as a spare, beside 5 voters");
         assertThat(members.call(spare, "SET", "a", "1")).isEqualTo("OK");
 
@@ -144,19 +148,11 @@ class ClusterSpareTest {
         members.awaitLog(spare, "is a member of the cluster, which has 5");
     }
 
-    /** The spare is n5, unless an initial voter starts after the first election and n5 joins before it. */
     private int awaitSpareBesideFiveVoters() {
-        Pattern voters = Pattern.compile("\"role\":\"(" + VOTES + ")\",\"answers\":true");
-        Pattern spares = Pattern.compile("\"name\":\"n(\\d)\"[^}]*\"role\":\"spare\",\"answers\":true");
-        int[] spare = {-1};
-        Eventually.untilAskingRarely(() -> {
-            String status = members.status(0);
-            Matcher found = spares.matcher(status);
-            if (voters.matcher(status).results().count() == 5 && found.find()) {
-                spare[0] = Integer.parseInt(found.group(1));
-            }
-            return spare[0] >= 0;
-        });
-        return spare[0];
+        List<Integer> spares = new ArrayList<>();
+        Eventually.untilAskingRarely(
+                () -> members.answering(0, VOTES).size() == 5 && spares.addAll(members.answering(0, "spare")));
+        assertThat(spares).hasSize(1);
+        return spares.getFirst();
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.Eventually;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.websocket.WebSocketSettings;
@@ -256,18 +257,16 @@ final class WebSocketSubscriptionsTest {
                         client.command("stream.publish", EVENT.formatted(i));
                     }
                 }
-                // A drop resets the connection, which can discard a request that the server has not read.
                 for (int i = 0; i < 20; i++) {
                     assertThat(json(steady).path("offset").asInt(-1)).isEqualTo(round * 20 + i);
                 }
                 for (RawWebSocketClient each : all) {
+                    // The reset can discard this request, so it goes to a room whose events are not counted.
+                    each.command("stream.publish", "{'room':'unread','event':'e','data':{}}");
                     each.drop();
                 }
             }
-            // Asked again and again; the test's timeout bounds it.
-            while (!steady.ask("client.list", "{}").contains("'count':2")) {
-                Thread.onSpinWait();
-            }
+            Eventually.holds(() -> steady.ask("client.list", "{}").contains("'count':2"));
         }
     }
 }
