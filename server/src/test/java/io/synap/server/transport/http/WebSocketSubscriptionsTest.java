@@ -247,6 +247,7 @@ final class WebSocketSubscriptionsTest {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient steady = RawWebSocketClient.open(server, "/ws")) {
             steady.ask("stream.subscribe", "{'room':'r','create':true}");
+            assertThat(steady.ask("stream.create", "{'room':'unread'}")).contains("'success':true");
             int rounds = TestEffort.of(5, 20);
             for (int round = 0; round < rounds; round++) {
                 List<RawWebSocketClient> all = new ArrayList<>();
