@@ -149,9 +149,7 @@ public final class AlertService implements ExtensionService {
     public void evaluate(String project) {
         ProjectAlertEvaluator evaluator = evaluators.get(project);
         if (evaluator != null) {
-            do {
-                evaluator.runTimeSlice(projectGroupsMax());
-            } while (evaluator.isDue());
+            evaluator.runWhileDue(projectGroupsMax());
         }
     }
 

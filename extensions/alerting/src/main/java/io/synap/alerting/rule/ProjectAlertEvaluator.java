@@ -140,6 +140,16 @@ final class ProjectAlertEvaluator {
         }
     }
 
+    /**
+     * Runs time slices until no rule is due. It holds the lock throughout, because {@link #isDue} is also false while
+     * another thread runs a slice.
+     */
+    synchronized void runWhileDue(int groupsMax) {
+        do {
+            runTimeSlice(groupsMax);
+        } while (isDue());
+    }
+
     private void unload() {
         loaded = false;
         evaluators.clear();
