@@ -17,7 +17,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A project with a channel to a room, on a server whose clock only the tests move. JSON is written with single quotes. */
+/**
+ * A project with a channel to a room, on a server whose clock only the tests move. JSON is written with single quotes.
+ *
+ * <p>The server derives an event's timestamp from its monotonic clock, which keeps running. The timestamp can therefore
+ * differ from {@link #CLOCK} by some milliseconds in either direction, so no test may depend on the exact edge of a window.
+ */
 public final class AlertFixture implements AutoCloseable {
     public static final SteppedClock CLOCK = new SteppedClock();
     public static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "logs.webhook_hosts=[127.0.0.1]");

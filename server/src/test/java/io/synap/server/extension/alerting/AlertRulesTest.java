@@ -46,7 +46,9 @@ class AlertRulesTest {
     void logRateAlertFiresOnlyForHostAboveThresholdAndResolvesWhenRateDrops() {
         project.rule("'type':'rate','level':'error','threshold':2,'window_ms':60000,'group_by':['host']");
         project.send(error("a"), error("a"), error("a"), error("b"), error("b"), "level=info host=b msg=paid");
-        project.pass(60);
+        // The window ends between two evaluations, at 55 and 65 seconds.
+        CLOCK.advance(Duration.ofSeconds(5));
+        project.pass(50);
 
         assertThat(project.told()).containsExactly("firing a");
         assertThat(project.get("").at("/data/0/summary").asText()).isEqualTo("3 records in 1 min, more than 2");
@@ -66,10 +68,14 @@ class AlertRulesTest {
         project.pass(40);
         assertThat(project.told()).isEmpty();
 
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < 3; i++) {
             project.send(error("a"));
-            project.pass(20);
+            project.pass(10);
         }
+        assertThat(project.told()).isEmpty();
+
+        project.send(error("a"));
+        project.pass(10);
         assertThat(project.told()).containsExactly("firing");
     }
 
