@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterProcesses implements AutoCloseable {
     public static final int COUNT = 3;
+
+    /** Matches the roles of the members that vote. */
+    public static final String VOTES = "leader|voter";
+
     private static final int COUNT_MAX = 6;
     private static final int ROLE_MILLIS_MAX = 1_000;
 
@@ -243,8 +247,7 @@ public final class ClusterProcesses implements AutoCloseable {
         // One that has lost its data is listed until it is removed, but does not answer reads before it was added
         // again.
         startMissing();
-        Eventually.untilAskingRarely(
-                () -> answering(awaitLeader(), "leader|voter").size() == COUNT);
+        Eventually.untilAskingRarely(() -> answering(awaitLeader(), VOTES).size() == COUNT);
     }
 
     public ServerProcess get(int member) {
@@ -332,7 +335,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return http(member, "GET", "/cluster", "");
     }
 
-    /** Returns the members that a member shows as answering, in a role such as {@code leader|voter}. */
+    /** Returns the members that a member shows as answering, in a role such as {@link #VOTES}. */
     public List<Integer> answering(int byMember, String role) {
         return Pattern.compile("\"name\":\"n(\\d)\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true")
                 .matcher(status(byMember))

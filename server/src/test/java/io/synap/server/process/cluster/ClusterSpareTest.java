@@ -1,5 +1,6 @@
 package io.synap.server.process.cluster;
 
+import static io.synap.server.process.ClusterProcesses.VOTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterSpareTest {
     private static final String SPARE = "cluster.spare=true";
     private static final String SOON = "cluster.replace_after_seconds=5";
-    private static final String VOTES = "leader|voter";
 
     @TempDir
     Path folder;
