@@ -70,6 +70,7 @@ class AlertChannelsTest {
     private void fire(String line) {
         project.post("/rules", "{'id':'r','type':'rate','threshold':0,'channels':['hook']}")
                 .ok();
+        project.evaluate();
         project.send(line);
         project.pass(10);
     }
@@ -173,6 +174,7 @@ class AlertChannelsTest {
             String rule = "{'id':'r" + i + "','type':'rate','threshold':0,'window_ms':1000,'channels':['hook','room']}";
             project.post("/rules", rule).ok();
         }
+        project.evaluate();
         project.send("failed");
         project.pass(20);
     }

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * A project with a channel to a room, on a server whose clock only the tests move. JSON is written with single quotes.
  *
  * <p>The server derives an event's timestamp from its monotonic clock, which keeps running. The timestamp can therefore
- * differ from {@link #CLOCK} by some milliseconds in either direction, so no test may depend on the exact edge of a window.
+ * differ from {@link #CLOCK} by some milliseconds in either direction, so no test may depend on the exact edge of a
+ * window.
  */
 public final class AlertFixture implements AutoCloseable {
     public static final SteppedClock CLOCK = new SteppedClock();
@@ -38,6 +39,14 @@ public final class AlertFixture implements AutoCloseable {
 
     public static ExtensionRuntime runtime() {
         return SERVER.extensions().getOrStartRuntime();
+    }
+
+    /** The server reads the wall clock once in a millisecond. Until the next one it stamps events as before a jump. */
+    public static void awaitClock() {
+        long since = System.nanoTime();
+        while (System.nanoTime() - since < 1_100_000) {
+            Thread.onSpinWait();
+        }
     }
 
     LogServerFixture.Answer post(String below, String json) {
@@ -61,6 +70,7 @@ public final class AlertFixture implements AutoCloseable {
 
     /** Returns when the lines are committed. */
     void send(String... lines) {
+        awaitClock();
         SERVER.post("/api/v1/projects/" + id + "/logs", String.join("\n", lines))
                 .ok();
         // The worker commits a command at once, and with it all that is before it.
@@ -70,6 +80,10 @@ public final class AlertFixture implements AutoCloseable {
         Eventually.until(() -> rooms.backlog().length() == 0);
     }
 
+    /**
+     * Evaluates the due rules. Call it after a rule has changed or the service has started, so that the background
+     * evaluation does not overlap the next step of the clock.
+     */
     void evaluate() {
         runtime().get(AlertService.class).evaluate(id);
     }

@@ -46,7 +46,7 @@ class AlertRulesTest {
     void logRateAlertFiresOnlyForHostAboveThresholdAndResolvesWhenRateDrops() {
         project.rule("'type':'rate','level':'error','threshold':2,'window_ms':60000,'group_by':['host']");
         project.send(error("a"), error("a"), error("a"), error("b"), error("b"), "level=info host=b msg=paid");
-        // The window ends between two evaluations, at 55 and 65 seconds.
+        // Evaluations run at 55 and 65 seconds, away from the window's end at 60.
         CLOCK.advance(Duration.ofSeconds(5));
         project.pass(50);
 
@@ -166,7 +166,8 @@ class AlertRulesTest {
         project.pause(Duration.ofHours(1));
         project.pass(20);
         CLOCK.advance(Duration.ofHours(1));
-        project.pass(30);
+        project.evaluate();
+        project.pass(20);
         assertThat(project.told()).isEmpty();
 
         project.pass(10);
@@ -194,6 +195,7 @@ class AlertRulesTest {
         } finally {
             AlertFixture.runtime().start();
         }
+        project.evaluate();
         project.send("alive");
         project.pass(20);
 
@@ -215,6 +217,7 @@ class AlertRulesTest {
         } finally {
             AlertFixture.runtime().start();
         }
+        project.evaluate();
         project.send("alive");
         project.pass(10);
         assertThat(project.get("/rules/r").path("state").asText()).isEqualTo("ok");

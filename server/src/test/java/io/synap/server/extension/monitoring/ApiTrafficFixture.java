@@ -44,15 +44,7 @@ public final class ApiTrafficFixture implements AutoCloseable {
     public void at(long millis) {
         AlertFixture.CLOCK.advance(Duration.ofMillis(start + millis - now()));
         rollupWorker().syncWatermarkToClock();
-        awaitClock();
-    }
-
-    /** The server reads the wall clock once in a millisecond. Until the next one it stamps events as before a jump. */
-    private static void awaitClock() {
-        long since = System.nanoTime();
-        while (System.nanoTime() - since < 1_100_000) {
-            Thread.onSpinWait();
-        }
+        AlertFixture.awaitClock();
     }
 
     public static HttpRequestRecord request(long timeMillis, String endpoint, int status, double millis) {
@@ -75,7 +67,7 @@ public final class ApiTrafficFixture implements AutoCloseable {
     }
 
     void send(List<HttpRequestRecord> records) {
-        awaitClock();
+        AlertFixture.awaitClock();
         recordStore.append(records);
         process();
     }

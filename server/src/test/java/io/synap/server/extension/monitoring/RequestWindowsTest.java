@@ -112,7 +112,7 @@ class RequestWindowsTest {
                 request(traffic.start + DAY - 1, "/a", 200, 1),
                 request(traffic.start + DAY, "/a", 200, 1),
                 request(now() - 10 * MINUTE - 5_000, "/a", 200, 1),
-                request(now() + MINUTE + 5_000, "/a", 200, 1));
+                request(now() + MINUTE + 1, "/a", 200, 1));
 
         assertThat(traffic.status()).isEqualTo("3 1 1 0");
         // While they are open, partly sealed, and all sealed.
