@@ -36,7 +36,7 @@ public final class ClusterProcesses implements AutoCloseable {
     public static final int COUNT = 3;
 
     /** Matches the roles of the members that vote. */
-    public static final String VOTES = "leader|voter";
+    public static final String VOTING_ROLES = "leader|voter";
 
     private static final int COUNT_MAX = 6;
     private static final int ROLE_MILLIS_MAX = 1_000;
@@ -247,7 +247,8 @@ public final class ClusterProcesses implements AutoCloseable {
         // One that has lost its data is listed until it is removed, but does not answer reads before it was added
         // again.
         startMissing();
-        Eventually.untilAskingRarely(() -> answering(awaitLeader(), VOTES).size() == COUNT);
+        Eventually.untilAskingRarely(
+                () -> answering(awaitLeader(), VOTING_ROLES).size() == COUNT);
     }
 
     public ServerProcess get(int member) {
@@ -335,7 +336,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return http(member, "GET", "/cluster", "");
     }
 
-    /** Returns the members that a member shows as answering, in a role such as {@link #VOTES}. */
+    /** Returns the members that a member shows as answering, in a role such as {@link #VOTING_ROLES}. */
     public List<Integer> answering(int byMember, String role) {
         return Pattern.compile("\"name\":\"n(\\d)\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true")
                 .matcher(status(byMember))

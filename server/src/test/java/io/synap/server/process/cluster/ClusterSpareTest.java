@@ -1,6 +1,6 @@
 package io.synap.server.process.cluster;
 
-import static io.synap.server.process.ClusterProcesses.VOTES;
+import static io.synap.server.process.ClusterProcesses.VOTING_ROLES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
@@ -90,14 +90,14 @@ class ClusterSpareTest {
         Eventually.until(() ->
                 IntStream.of(3, 4).anyMatch(each -> members.get(each).log().contains("is a member of")));
         int winner = members.get(3).log().contains("is a member of") ? 3 : 4;
-        members.awaitShown(leader, winner, VOTES);
+        members.awaitShown(leader, winner, VOTING_ROLES);
         members.awaitShown(leader, 7 - winner, "spare");
-        assertThat(count(leader, VOTES)).isEqualTo(3);
+        assertThat(count(leader, VOTING_ROLES)).isEqualTo(3);
 
         members.start(lost, "cluster.replace_after_seconds=0");
         members.awaitLog(lost, "stands by as a spare");
         members.awaitShown(leader, lost, "spare");
-        assertThat(count(leader, VOTES)).isEqualTo(3);
+        assertThat(count(leader, VOTING_ROLES)).isEqualTo(3);
 
         // The new voter is needed for a majority.
         members.get(7 - winner).kill();
@@ -151,7 +151,7 @@ class ClusterSpareTest {
     private int awaitSpareBesideFiveVoters() {
         List<Integer> spares = new ArrayList<>();
         Eventually.untilAskingRarely(
-                () -> members.answering(0, VOTES).size() == 5 && spares.addAll(members.answering(0, "spare")));
+                () -> members.answering(0, VOTING_ROLES).size() == 5 && spares.addAll(members.answering(0, "spare")));
         assertThat(spares).hasSize(1);
         return spares.getFirst();
     }
