@@ -119,7 +119,9 @@ class AnalyzeLogsCommandTest {
         assertThat(result.path("timeline")).isEmpty();
         assertThat(result.findValuesAsText("last_ms")).containsOnly("0", "null");
         assertThat(result.toString()).doesNotContain("two runs", "earlier run");
-        assertThat(analyze(file, "--baseline", write("good.log", "installed a package\n"), "--html", "-").out)
+        String html = analyze(file, "--baseline", write("good.log", "installed a package\n"), "--html", "-").out;
+        // The folder's random name can contain any digits.
+        assertThat(html.replace(folder.toString(), ""))
                 .contains("What changed")
                 .doesNotContain("1970", "began on", "<h2>Timeline");
     }

@@ -99,7 +99,7 @@ class AlertMailTest {
                         .contains("To: ops@example.com", "text/plain", "Example: <b>failed</b>")
                         .doesNotContain("\nBcc");
             } else {
-                assertThat(failure).contains(error).doesNotContain("4711");
+                assertThat(failure).contains(error).doesNotContain(password + "-4711");
                 assertThat(mail).isEmpty();
             }
         } finally {
