@@ -7,7 +7,6 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalEndState;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalScanResult;
@@ -62,9 +61,6 @@ final class StartupRecovery {
     private final StateMachine machine;
     private final DiskHistoryFileStore historyFiles;
     private final int loadThreads;
-    /** Whether clients see only synced data. The previous run is assumed to have had the same fsync policy. */
-    private final boolean syncsBeforeReply;
-
     private final boolean isReplica;
 
     private final Clock clock;
@@ -85,7 +81,6 @@ final class StartupRecovery {
         this.machine = machine;
         this.historyFiles = historyFiles;
         this.loadThreads = options.loadThreads();
-        this.syncsBeforeReply = options.log().fsync() == FsyncPolicy.ALWAYS;
         this.isReplica = options.isReplica();
         this.clock = clock;
         this.random = random;
@@ -263,7 +258,7 @@ final class StartupRecovery {
      * Starts another replication history (comparable to a Redis replication ID) if operations may be missing or the
      * directory is a backup. If the previous start began a history and logged nothing in it, that history is reused.
      */
-    private StorageManifest branchHistoryIfNeeded(StorageManifest manifest, WalScanResult scan) {
+    private StorageManifest branchHistoryIfNeeded(StorageManifest manifest, WalScanResult scan) throws IOException {
         if (isReplica) {
             // Keep the history, and only clear the flag that marks the directory as a backup.
             return manifest.original();
@@ -281,11 +276,18 @@ final class StartupRecovery {
             // before it had finished a skip or a recovery, this start repeats that.
             cause = current.unfinishedForkAt(sequences)
                     .orElse(
-                            syncsBeforeReply
+                            previousRunSyncedBeforeReplies(scan)
                                     ? ReplicationHistory.Cause.HARD_STOP
                                     : ReplicationHistory.Cause.UNCLEAN_START);
         }
         return manifest.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis());
+    }
+
+    /** Each run syncs the start of a segment before it serves clients, so the last segment in use has its policy. */
+    private boolean previousRunSyncedBeforeReplies(WalScanResult scan) throws IOException {
+        return !scan.segments().isEmpty()
+                && WalFiles.syncedBeforeReplies(
+                        files, directory, scan.segments().getLast().number());
     }
 
     /**

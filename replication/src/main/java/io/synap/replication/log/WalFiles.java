@@ -79,6 +79,13 @@ public final class WalFiles {
         }
     }
 
+    /** Returns whether the server that wrote a segment showed only synced data to its clients. */
+    public static boolean syncedBeforeReplies(FileStore files, Path directory, long number) throws IOException {
+        try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
+            return reader.header().syncsBeforeReply();
+        }
+    }
+
     /**
      * Truncates the log at a position, durably. Later segments are deleted in reverse order, so that a crash in between
      * only leaves a shorter log.

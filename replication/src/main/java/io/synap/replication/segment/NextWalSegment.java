@@ -98,6 +98,7 @@ public final class NextWalSegment {
     /** Returns the prepared segment if there is one; it will not be used. */
     @Nullable
     public PreparedWalSegment abandon() {
+        preallocator.cancelFill();
         return segment.handle((prepared, failure) -> prepared).join();
     }
 }

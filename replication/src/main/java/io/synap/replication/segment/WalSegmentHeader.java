@@ -21,16 +21,21 @@ import java.nio.file.Path;
  * 16  i64      segment number
  * 24  2 × i64  history id
  * 40  u32      CRC32C of the 40 bytes before
+ * 44  u32      the complement of that CRC if the fsync policy is "always", otherwise 0
  *     zeros up to 512
  * 512 a copy of these 512 bytes
  * </pre>
+ *
+ * @param syncsBeforeReply whether the server that wrote the segment showed only synced data to its clients. A damaged
+ *     marker reads as false, which is the safe assumption
  */
-public record WalSegmentHeader(long number, ReplicationHistoryId history, int salt) {
+public record WalSegmentHeader(long number, ReplicationHistoryId history, int salt, boolean syncsBeforeReply) {
     private static final int VERSION_OFFSET = 8;
     private static final int SALT_OFFSET = 12;
     private static final int NUMBER_OFFSET = 16;
     private static final int HISTORY_HIGH_OFFSET = 24;
     private static final int HISTORY_LOW_OFFSET = 32;
+    private static final int POLICY_MARKER_OFFSET = 44;
     public static final int BYTES = 1024;
 
     private static final int COPY_BYTES = 512;
@@ -48,7 +53,9 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
             RawMemory.putLong(address + NUMBER_OFFSET, number);
             RawMemory.putLong(address + HISTORY_HIGH_OFFSET, history.high());
             RawMemory.putLong(address + HISTORY_LOW_OFFSET, history.low());
-            RawMemory.putInt(address + CHECKSUMMED_BYTES, buffer.checksum().of(address, CHECKSUMMED_BYTES));
+            int checksum = buffer.checksum().of(address, CHECKSUMMED_BYTES);
+            RawMemory.putInt(address + CHECKSUMMED_BYTES, checksum);
+            RawMemory.putInt(address + POLICY_MARKER_OFFSET, syncsBeforeReply ? ~checksum : 0);
             RawMemory.copy(address, address + COPY_BYTES, COPY_BYTES);
             file.write(0, address, BYTES);
         }
@@ -81,6 +88,8 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
         }
         ReplicationHistoryId history = new ReplicationHistoryId(
                 RawMemory.getLong(address + HISTORY_HIGH_OFFSET), RawMemory.getLong(address + HISTORY_LOW_OFFSET));
-        return new WalSegmentHeader(number, history, RawMemory.getInt(address + SALT_OFFSET));
+        int marker = RawMemory.getInt(address + POLICY_MARKER_OFFSET);
+        boolean syncsBeforeReply = marker != 0 && marker == ~RawMemory.getInt(address + CHECKSUMMED_BYTES);
+        return new WalSegmentHeader(number, history, RawMemory.getInt(address + SALT_OFFSET), syncsBeforeReply);
     }
 }

@@ -36,29 +36,30 @@ public final class WalSegmentPreallocator {
     private final Path directory;
     private final ReplicationHistoryId history;
     private final long segmentBytes;
-    private final boolean zeroFill;
+    private final boolean syncsBeforeReply;
     private final RandomGenerator random;
     private final Executor executor;
+    private volatile boolean isFillCancelled;
 
     /**
      * Creates a preallocator.
      *
-     * @param zeroFill whether all blocks of a segment are written in advance. A later fsync then writes only data and
-     *     no file system metadata, which helps if every write waits for its fsync
+     * @param syncsBeforeReply whether every write waits for its fsync. All blocks of a segment are then written in
+     *     advance, so that a later fsync writes only data and no file system metadata
      */
     public WalSegmentPreallocator(
             FileStore files,
             Path directory,
             ReplicationHistoryId history,
             long segmentBytes,
-            boolean zeroFill,
+            boolean syncsBeforeReply,
             RandomGenerator random,
             Executor executor) {
         this.files = files;
         this.directory = directory;
         this.history = history;
         this.segmentBytes = segmentBytes;
-        this.zeroFill = zeroFill;
+        this.syncsBeforeReply = syncsBeforeReply;
         this.random = random;
         this.executor = executor;
     }
@@ -68,7 +69,7 @@ public final class WalSegmentPreallocator {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return prepareNow(number, salt, SEGMENT_BYTES_MIN);
+                        return prepareNow(number, salt, SEGMENT_BYTES_MIN, segmentBytes);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -76,16 +77,22 @@ public final class WalSegmentPreallocator {
                 executor);
     }
 
-    /** Synchronously prepares the first segment after startup. */
+    /** Synchronously prepares the first segment after startup. It is small if the start must wait for its zero fill. */
     public PreparedWalSegment prepareNow(long number) throws IOException {
-        return prepareNow(number, random.nextInt(), FIRST_SEGMENT_BYTES_MIN);
+        long bytesMax = syncsBeforeReply ? Math.min(SEGMENT_BYTES_MIN, segmentBytes) : segmentBytes;
+        return prepareNow(number, random.nextInt(), FIRST_SEGMENT_BYTES_MIN, bytesMax);
+    }
+
+    /** Ends the zero fill of the segment in preparation early, because the log is being closed. */
+    void cancelFill() {
+        isFillCancelled = true;
     }
 
     /**
      * Creates a segment under a temporary name and then renames it, so that a file with a segment's name always has a
      * header.
      */
-    private PreparedWalSegment prepareNow(long number, int salt, long bytesMin) throws IOException {
+    private PreparedWalSegment prepareNow(long number, int salt, long bytesMin, long bytesMax) throws IOException {
         Path path = WalSegmentNames.path(directory, number);
         Path temporary = WalSegmentNames.temporaryPath(directory, number);
         if (files.exists(path)) {
@@ -97,10 +104,10 @@ public final class WalSegmentPreallocator {
         FileHandle file = files.create(temporary);
         Path created = temporary;
         try {
-            WalSegmentHeader header = new WalSegmentHeader(number, history, salt);
-            long bytes = allocate(file, Math.min(bytesMin, segmentBytes));
+            WalSegmentHeader header = new WalSegmentHeader(number, history, salt, syncsBeforeReply);
+            long bytes = allocate(file, Math.min(bytesMin, bytesMax), bytesMax);
             header.write(file);
-            if (zeroFill) {
+            if (syncsBeforeReply) {
                 fill(file, bytes);
             }
             file.sync();
@@ -119,10 +126,10 @@ public final class WalSegmentPreallocator {
     }
 
     /** Reserves space for the segment, less if the disk or the quota does not have enough; returns the size. */
-    private long allocate(FileHandle file, long bytesMin) throws IOException {
+    private long allocate(FileHandle file, long bytesMin, long bytesMax) throws IOException {
         // "& -8" rounds a size down to a multiple of 8 bytes.
         long diskShareBytes = Math.max(SEGMENT_BYTES_MIN, files.freeBytes(directory) / FREE_SPACE_DIVISOR & -8);
-        long bytes = Math.min(diskShareBytes, segmentBytes);
+        long bytes = Math.min(diskShareBytes, bytesMax);
         while (true) {
             try {
                 file.allocate(bytes);
@@ -136,11 +143,11 @@ public final class WalSegmentPreallocator {
         }
     }
 
-    private static void fill(FileHandle file, long bytes) throws IOException {
+    private void fill(FileHandle file, long bytes) throws IOException {
         long zeros = MallocAllocator.allocate(FILL_BYTES);
         try {
             long position = WalSegmentHeader.BYTES;
-            while (position < bytes) {
+            while (position < bytes && !isFillCancelled) {
                 long length = Math.min(FILL_BYTES, bytes - position);
                 file.write(position, zeros, length);
                 position += length;
