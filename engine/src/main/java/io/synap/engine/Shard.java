@@ -84,6 +84,7 @@ public final class Shard implements CollectionCursor.Owner {
 
     private @Nullable ReadinessListener readinessListener;
     private long sequence;
+    private long lastSwapSequence;
     final ShardDatabases databases;
     long time;
 
@@ -263,6 +264,11 @@ public final class Shard implements CollectionCursor.Owner {
         return incarnation.start();
     }
 
+    /** The sequence number of the last swap of two databases that this process has applied; 0 for none. */
+    public long lastSwapSequence() {
+        return lastSwapSequence;
+    }
+
     /** The sequence number of the last applied operation. */
     public long sequence() {
         return sequence;
@@ -362,6 +368,7 @@ public final class Shard implements CollectionCursor.Owner {
             } else if (type == OperationType.SWAP_DATABASES) {
                 databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
                 streams.swapDatabases(operation);
+                lastSwapSequence = sequence + 1;
                 switchDatabase(selectedDatabase);
                 notifyReady(DataTypeStore.Kind.DATABASES, new byte[0]);
                 outcome.markApplied(0);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the replication histories in the manifest stay consistent with those in the WAL. */
@@ -41,6 +42,22 @@ final class HistoryBranchingTest {
         assertThat(doctor().examine(DIRECTORY).isDamaged()).isFalse();
         try (TestNode node = new TestNode(files, policy, 100)) {
             assertThat(node.state().operations(3)).isEqualTo(100);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EVERYSEC, ALWAYS, true", "OS, ALWAYS, true", "ALWAYS, EVERYSEC, false", "ALWAYS, ALWAYS, false"})
+    void thePolicyOfTheCrashedRunDecidesWhetherNumbersAreSkipped(
+            FsyncPolicy crashed, FsyncPolicy restarted, boolean skips) throws IOException {
+        try (TestNode earlier = new TestNode(files, restarted, 1)) {
+            earlier.set(3, "a", new byte[1]);
+        }
+        TestNode node = new TestNode(files, crashed, 2);
+        node.awaitSynced(node.set(3, "b", new byte[1]));
+        files.killProcess();
+        node.abandon();
+        try (TestNode after = new TestNode(files, restarted, 3)) {
+            assertThat(after.state().sequence(3) > 1L << 32).isEqualTo(skips);
         }
     }
 

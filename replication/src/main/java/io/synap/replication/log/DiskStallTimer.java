@@ -34,12 +34,15 @@ final class DiskStallTimer {
         waiting = true;
     }
 
-    void end() {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(elapsedNanos());
+    /** Ends the wait, and returns its duration in nanoseconds. */
+    long end() {
+        long nanos = elapsedNanos();
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(nanos);
         waiting = false;
         if (seconds >= OperationLog.STALLED_SECONDS) {
             LOG.warn("{}: {} of the log took {} seconds; check the disk", directory, operation, seconds);
         }
+        return nanos;
     }
 
     /** Returns the duration of the current wait; 0 if the thread is not waiting. */

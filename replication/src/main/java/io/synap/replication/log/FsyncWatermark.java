@@ -14,10 +14,12 @@ final class FsyncWatermark {
     private final WalRingBuffer ring;
     private final WalSegmentChain chain;
     private final WalFailureLatch failure;
-    private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
+    private final List<LogPositionListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicLong syncCount = new AtomicLong();
     private volatile LongConsumer durationListener = nanos -> {};
     private volatile long position;
+    /** Everything that was written before this time is durable. */
+    private volatile long syncedAtNanos = System.nanoTime();
 
     FsyncWatermark(WalRingBuffer ring, WalSegmentChain chain, WalFailureLatch failure) {
         this.ring = ring;
@@ -29,11 +31,16 @@ final class FsyncWatermark {
         return position;
     }
 
+    /** Returns the time since the start of the last completed sync. No unsynced write is older. */
+    long nanosSinceSync() {
+        return System.nanoTime() - syncedAtNanos;
+    }
+
     long syncCount() {
         return syncCount.get();
     }
 
-    void addListener(FsyncListener listener) {
+    void addListener(LogPositionListener listener) {
         listeners.add(listener);
     }
 
@@ -41,19 +48,26 @@ final class FsyncWatermark {
         durationListener = listener;
     }
 
-    /** Makes everything durable that was written before the call. */
-    void sync() throws IOException {
-        long written = ring.consumed();
-        if (written == position || failure.isSet()) {
-            return;
+    /** Makes everything durable that was written before the call. Returns the duration of the fsync; 0 for none. */
+    long sync() throws IOException {
+        if (failure.isSet()) {
+            return 0;
         }
         long startNanos = System.nanoTime();
-        chain.sync();
-        durationListener.accept(System.nanoTime() - startNanos);
-        syncCount.incrementAndGet();
-        position = written;
-        for (FsyncListener listener : listeners) {
-            listener.synced(written);
+        long written = ring.consumed();
+        if (written == position) {
+            syncedAtNanos = startNanos;
+            return 0;
         }
+        chain.sync();
+        long nanos = System.nanoTime() - startNanos;
+        durationListener.accept(nanos);
+        syncCount.incrementAndGet();
+        syncedAtNanos = startNanos;
+        position = written;
+        for (LogPositionListener listener : listeners) {
+            listener.reached(written);
+        }
+        return nanos;
     }
 }

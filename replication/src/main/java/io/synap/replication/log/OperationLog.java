@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The writer thread drains the ring buffer into the current segment. Under {@link FsyncPolicy#ALWAYS} it also syncs,
  * as a group commit: everything appended during one fsync shares the next one. Under the other policies a separate
- * thread syncs, so that the writer continues during an fsync.
+ * thread syncs, and an event loop may {@linkplain #endBatchOrWriteInline write a small batch itself}.
  *
- * <p>A <em>log position</em> counts the bytes appended since the process started, and is not stored. Three positions
- * show the progress: {@code synced() <= written() <= appended()}. A {@link WalPosition}, in contrast, is a segment and
- * an offset on disk.
+ * <p>A <em>log position</em> counts the bytes appended since the process started, and is not stored. A record is
+ * {@link #appended}, then {@link #written}, and then {@link #synced}. Under ALWAYS it is {@link #committed} when it is
+ * synced. Otherwise it is committed when it is written, except under EVERYSEC while an fsync is overdue. A
+ * {@link WalPosition}, in contrast, is a segment and an offset on disk.
  *
  * <p>After a failed write or fsync the log stays failed: nothing more counts as synced, because the state on disk is
  * unknown. {@link #close} writes an end record, by which recovery recognizes a clean shutdown.
@@ -38,8 +40,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private static final long SHORT_PARK_NANOS = 1_000_000;
     private static final long DEFERRED_WRITE_NANOS = 10_000_000;
 
-    /** The number of idle polls after which the writer parks until it is woken. */
-    private static final int SHORT_PARKS_MAX = 64;
+    /** After an fsync, the next batch has this long to carry the mark, which saves a system call. */
+    private static final long MARK_DELAY_NANOS = 10_000_000;
+
+    /** Under EVERYSEC, commits stop when an fsync is this late. */
+    private static final long SYNC_GRACE_MILLIS = 1000;
 
     /**
      * The longest time that the writer parks, and the time after the last read at which the log no longer counts as
@@ -60,8 +65,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private final Thread syncerThread;
     private final WalFailureLatch failure = new WalFailureLatch();
     private final FsyncWatermark fsyncWatermark;
+    private final WalCommitWatermark commitWatermark;
     private final WalReadableWatermark readableWatermark;
     private final WalRetentionHolds holds = new WalRetentionHolds(Long.MAX_VALUE);
+    /** Held by the thread that writes to the segments. An event loop never waits for it. */
+    private final ReentrantLock writeLock = new ReentrantLock();
 
     // Written by any thread.
     volatile boolean syncRequested;
@@ -71,7 +79,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** The time at which a change feed or a replica last called {@link #pollReadableEnd}. */
     private volatile long lastTailedNanos = System.nanoTime() - IDLE_NANOS;
     // Owned by the writer.
-    private final WalWritePacer pacer = new WalWritePacer(System.nanoTime());
+    private final GroupCommitDelay groupCommitDelay = new GroupCommitDelay();
+    /** The pause that follows the last fsync under ALWAYS. */
+    private long groupCommitPauseNanos;
+    /** Whether the writer has synced since it was last idle. */
+    private boolean isMarkDue;
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
     private long syncTarget = Long.MAX_VALUE;
 
@@ -82,6 +94,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         this.ring = appendBuffer.ring;
         this.readableWatermark = new WalReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
         this.fsyncWatermark = new FsyncWatermark(ring, chain, failure);
+        this.commitWatermark = new WalCommitWatermark(sequences);
         this.writer = new WalWriter(appendBuffer, chain, clock, sequences);
         this.syncer = new WalSyncer(
                 options.fsync() == FsyncPolicy.EVERYSEC ? options.syncIntervalMillis() : 0, this::syncInBackground);
@@ -160,10 +173,32 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return appendBuffer.append(record);
     }
 
-    /** Ends a batch of appends: wakes the writer if it would not check for new records soon. */
+    /** Ends a batch of appends: wakes the writer if it is parked. */
     @Override
     public void endBatch() {
         appendBuffer.endBatch();
+    }
+
+    /**
+     * {@inheritDoc} A write to the page cache takes less time than two thread hand-offs. Under ALWAYS the hand-offs
+     * stay, so that no event loop waits for an fsync.
+     */
+    @Override
+    public void endBatchOrWriteInline() {
+        if (options.fsync() != FsyncPolicy.ALWAYS && !options.stepped() && writeLock.tryLock()) {
+            try {
+                if (!closing && !failure.isSet() && writer.drainInline()) {
+                    publishProgress();
+                }
+            } catch (Throwable e) {
+                fail(e);
+            } finally {
+                writeLock.unlock();
+            }
+        }
+        if (ring.consumed() != ring.claimed()) {
+            endBatch();
+        }
     }
 
     @Override
@@ -206,6 +241,21 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return fsyncWatermark.position();
     }
 
+    @Override
+    public long committed() {
+        return commitWatermark.position();
+    }
+
+    @Override
+    public boolean isCommitted(int shard, long sequence) {
+        return commitWatermark.contains(shard, sequence);
+    }
+
+    @Override
+    public void onCommitted(LogPositionListener listener) {
+        commitWatermark.addListener(listener);
+    }
+
     /** Waits until everything before this log position is durable, whatever the policy. */
     public void awaitSynced(long position) throws IOException {
         requestSync();
@@ -233,7 +283,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Adds a listener that is called after each fsync, on the thread that synced. */
     @Override
-    public void onSynced(FsyncListener listener) {
+    public void onSynced(LogPositionListener listener) {
         fsyncWatermark.addListener(listener);
     }
 
@@ -293,8 +343,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /**
      * Returns the position up to which readers may read the stored log: the end of the written part, or under
      * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove. The
-     * call also marks the log as tailed, which suspends {@link #deferWrites} and shortens the writer's pauses for a
-     * second.
+     * call also marks the log as tailed, which suspends {@link #deferWrites} for a second.
      */
     public WalPosition pollReadableEnd() {
         lastTailedNanos = System.nanoTime();
@@ -316,7 +365,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /**
-     * Runs the action on the writer's thread whenever {@link #pollReadableEnd} has advanced. The action must only wake
+     * Runs the action on the thread that has written whenever {@link #pollReadableEnd} has advanced. The action must only wake
      * another thread. After adding it, the caller must read what already exists.
      */
     public void onReadable(Runnable action) {
@@ -356,10 +405,8 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     private void runWriter() {
         try {
-            int idleIterations = 0;
             while (!closing && !failure.isSet()) {
-                idleIterations = runWriterIteration() ? 0 : idleIterations + 1;
-                waitForWork(idleIterations);
+                waitForWork(runWriterIteration());
             }
             if (!failure.isSet()) {
                 drainAndWriteEndRecord();
@@ -371,16 +418,48 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Runs one iteration of the writer. Returns whether there was anything to write. */
     private boolean runWriterIteration() throws IOException {
-        boolean wrote = writer.drain();
-        if (rollRequested && chain.awaitCanRollEarly()) {
-            rollRequested = false;
-            writer.roll();
+        writeLock.lock();
+        try {
+            if (failure.isSet()) {
+                // An inline write may have failed, and left a part of its batch in the file.
+                return false;
+            }
+            boolean wrote = writer.drain();
+            if (rollRequested && chain.awaitCanRollEarly()) {
+                rollRequested = false;
+                writer.roll();
+            }
+            syncIfDue();
+            publishProgress();
+            return wrote;
+        } finally {
+            writeLock.unlock();
         }
+    }
+
+    /** Commits what the fsync policy allows, and notifies all who wait for the log. Needs the write lock. */
+    private void publishProgress() {
         ring.limitToDiskSpace(chain.updateCapacityAndGetBufferLimit());
-        syncIfDue();
+        if (synced() == written() || mayCommitUnsynced()) {
+            writer.commitWritten(commitWatermark);
+        } else {
+            commitWatermark.advance(synced());
+        }
         readableWatermark.notifyReaders();
         appendBuffer.wakeCapacityWaiters();
-        return wrote;
+    }
+
+    private boolean mayCommitUnsynced() {
+        if (failure.isSet()) {
+            return false;
+        }
+        long unsyncedNanosMax = TimeUnit.MILLISECONDS.toNanos(options.syncIntervalMillis() + SYNC_GRACE_MILLIS);
+        return switch (options.fsync()) {
+            case ALWAYS -> false;
+            // A stepped log has no timer that syncs it.
+            case EVERYSEC -> options.stepped() || fsyncWatermark.nanosSinceSync() < unsyncedNanosMax;
+            case OS -> true;
+        };
     }
 
     /** Whether the log runs without threads, so that a deterministic test drives it with {@link #step}. */
@@ -408,7 +487,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private void syncIfDue() throws IOException {
         if (options.fsync() == FsyncPolicy.ALWAYS) {
             syncRequested = false;
-            fsyncWatermark.sync();
+            long fsyncNanos = fsyncWatermark.sync();
+            isMarkDue |= fsyncNanos > 0;
+            groupCommitPauseNanos = fsyncNanos == 0
+                    ? 0
+                    : groupCommitDelay.pauseNanos(fsyncNanos, writer.drainedRecords(), appended() != written());
             return;
         }
         if (syncRequested && syncTarget == Long.MAX_VALUE) {
@@ -428,29 +511,18 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    /**
-     * Pauses the writer between batches.
-     *
-     * @param idleIterations the number of consecutive iterations that wrote nothing
-     */
-    private void waitForWork(int idleIterations) throws IOException {
-        if (options.fsync() == FsyncPolicy.ALWAYS) {
-            if (idleIterations > 0) {
-                // Record the synced position at once. Otherwise recovery could mistake corrupt acknowledged data for a
-                // torn write.
-                recordSyncedPositionIfIdle();
-                park();
-            }
-        } else if (!defersWrites && isTailed()) {
-            waitWhileTailed(idleIterations);
-        } else if (defersWrites && idleIterations == 0 && ring.isHalfEmpty() && !isTailed()) {
+    /** Pauses the writer between batches. Replies wait for it, so it never polls unless it defers writes. */
+    private void waitForWork(boolean wrote) throws IOException {
+        if (groupCommitPauseNanos > 0 && ring.isHalfEmpty()) {
+            LockSupport.parkNanos(groupCommitPauseNanos);
+        } else if (defersWrites && wrote && ring.isHalfEmpty() && !isTailed()) {
             // The Raft log already has these records and no reader tails this log, so collect a larger batch.
             LockSupport.parkNanos(DEFERRED_WRITE_NANOS);
-        } else if ((defersWrites || idleIterations > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
-            park();
-        } else if (ring.isHalfEmpty()) {
-            // Sleep briefly to collect a batch. The writer polls in this state, so appenders need not wake it.
+        } else if (defersWrites && ring.claimed() != ring.consumed() && ring.isHalfEmpty()) {
             LockSupport.parkNanos(SHORT_PARK_NANOS);
+        } else if (appendBuffer.park(isMarkDue ? MARK_DELAY_NANOS : IDLE_NANOS, () -> syncRequested || closing)) {
+            isMarkDue = false;
+            recordSyncedPositionIfIdle();
         }
     }
 
@@ -458,37 +530,31 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return System.nanoTime() - lastTailedNanos <= IDLE_NANOS;
     }
 
-    /** Waits for the next append instead of a timer, because each pause adds to the lag of replicas. */
-    private void waitWhileTailed(int idleIterations) throws IOException {
-        long pauseNanos = pacer.pauseNanos(System.nanoTime(), writer.recordCount(), storedBytes());
-        if (idleIterations > 0 && ring.claimed() == ring.consumed()) {
-            park();
-        } else if (ring.isHalfEmpty()) {
-            LockSupport.parkNanos(pauseNanos);
-        }
-    }
-
-    private void park() throws IOException {
-        if (appendBuffer.park(IDLE_NANOS, () -> syncRequested || closing)) {
-            recordSyncedPositionIfIdle();
-        }
-    }
-
+    /** Writes a mark, without which recovery could take damage to the last synced records for a torn write. */
     private void recordSyncedPositionIfIdle() throws IOException {
-        if (ring.claimed() == ring.consumed()) {
+        writeLock.lock();
+        try {
             writer.markIdle();
+        } finally {
+            writeLock.unlock();
         }
     }
 
     private void drainAndWriteEndRecord() throws IOException {
         syncer.stop();
         Threads.join(syncerThread);
-        while (writer.drain()) {
-            // Continue until nothing is left.
-        }
-        fsyncWatermark.sync();
-        if (!failure.isSet()) {
-            writer.end();
+        writeLock.lock();
+        try {
+            while (!failure.isSet() && writer.drain()) {
+                // Continue until nothing is left.
+            }
+            fsyncWatermark.sync();
+            if (!failure.isSet()) {
+                writer.commitWritten(commitWatermark);
+                writer.end();
+            }
+        } finally {
+            writeLock.unlock();
         }
     }
 
@@ -498,6 +564,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private boolean syncInBackground() {
         try {
             fsyncWatermark.sync();
+            if (committed() < written()) {
+                // Commits have waited for this fsync.
+                appendBuffer.wakeConsumer();
+            }
             return !failure.isSet();
         } catch (Throwable e) {
             fail(e);

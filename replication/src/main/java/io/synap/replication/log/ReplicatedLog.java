@@ -104,7 +104,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     private final WalAppendBuffer appendBuffer;
     private final CommittedEntryApplier applier;
-    private final List<FsyncListener> commitListeners = new CopyOnWriteArrayList<>();
+    private final List<LogPositionListener> commitListeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
     private long inFlightBytes; // guarded by inFlight
     private volatile BooleanSupplier isDeepPipelineEnabled = () -> false;
@@ -420,8 +420,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     private void notifyCommitted() {
-        for (FsyncListener listener : commitListeners) {
-            listener.synced(commitPosition);
+        for (LogPositionListener listener : commitListeners) {
+            listener.reached(commitPosition);
         }
     }
 
@@ -596,7 +596,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     @Override
-    public void onSynced(FsyncListener listener) {
+    public void onSynced(LogPositionListener listener) {
         commitListeners.add(listener);
     }
 

@@ -11,7 +11,7 @@ final class WalReadableWatermark {
     private final boolean syncedOnly;
     private final SparseWalIndex sparseIndex = new SparseWalIndex();
     private final List<Runnable> readers = new CopyOnWriteArrayList<>();
-    /** The end position at the last notification of the readers. Owned by the log writer. */
+    /** The end position at the last notification of the readers. Guarded by the log's write lock. */
     private WalPosition notifiedEnd = WalPosition.START;
 
     /** @param syncedOnly whether data that a power cut can remove must not be read */

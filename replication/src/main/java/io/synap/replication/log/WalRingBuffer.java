@@ -8,8 +8,8 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ring buffer between appending threads and the writer. Thread-safe: any thread may claim and publish; only the log
- * writer's thread consumes.
+ * The ring buffer between appending threads and the writer. Thread-safe: any thread may claim and publish; only one
+ * thread at a time consumes.
  *
  * <p>A thread claims space for a record with one fetch-and-add, and publishes the record by writing its length word
  * last. Free memory contains only zeros, so the published part ends at the first zero length word. The writer needs no

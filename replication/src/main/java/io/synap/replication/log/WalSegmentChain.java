@@ -1,5 +1,6 @@
 package io.synap.replication.log;
 
+import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileHandle;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * sequence number. A <em>mark</em> stores the fsynced position, so that recovery can tell a torn write from corruption.
  * The <em>end</em> record shows a clean shutdown.
  *
- * <p>Writing is confined to the log writer's thread; {@link #sync}, {@link #trim} and the accessors are thread-safe.
+ * <p>Writing needs the log's write lock; {@link #sync}, {@link #trim} and the accessors are thread-safe.
  */
 final class WalSegmentChain implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(WalSegmentChain.class);
@@ -41,9 +42,19 @@ final class WalSegmentChain implements Closeable {
     private static final int END_BYTES = WalRecordFormat.MARK_BYTES + WalRecordFormat.START_OR_CLOSE_BYTES;
 
     private static final long RETRY_NANOS = 100_000_000;
+    private static final long[] NO_SEQUENCES = {};
 
     /** When the disk is full, delete operations are accepted at least until one eighth of the segment is left. */
     private static final int RESERVE_DIVISOR = 8;
+
+    /** A batch up to this size is copied behind its mark, so that one system call writes both. */
+    private static final int COPIED_BATCH_BYTES_MAX = 16 << 10;
+
+    /** A write that takes longer has waited for more than the page cache. */
+    private static final long SLOW_WRITE_NANOS = 1_000_000;
+
+    /** After a slow write, the disk counts as slow for this multiple of its duration. */
+    private static final int SLOW_DISK_FACTOR = 10;
 
     // Immutable.
     private final FileStore files;
@@ -58,8 +69,9 @@ final class WalSegmentChain implements Closeable {
     private final DiskStallTimer writeTimer;
     private final DiskStallTimer syncTimer;
 
-    // Owned by the writer.
-    private final FileIoBuffer controlRecordBuffer = new FileIoBuffer(WalRecordFormat.START_OR_CLOSE_BYTES);
+    // Guarded by the log's write lock.
+    private final FileIoBuffer controlRecordBuffer =
+            new FileIoBuffer(WalRecordFormat.MARK_BYTES + COPIED_BATCH_BYTES_MAX);
     private final NextWalSegment next;
     private PreparedWalSegment current;
     private long offset;
@@ -68,6 +80,11 @@ final class WalSegmentChain implements Closeable {
     private long firstRecordEnd;
 
     private WalPosition lastMarkedPosition;
+
+    /** The size of the mark in {@link #controlRecordBuffer} that the next write puts before its data; 0 for none. */
+    private int stagedMarkBytes;
+
+    private long slowDiskEndNanos = System.nanoTime();
 
     // Written by the writer.
     private volatile long totalBytesWritten;
@@ -138,7 +155,7 @@ final class WalSegmentChain implements Closeable {
 
     /** The offset for the next record in the current segment's file. */
     long offset() {
-        return offset;
+        return offset + stagedMarkBytes;
     }
 
     /**
@@ -146,41 +163,65 @@ final class WalSegmentChain implements Closeable {
      * first record after the start record always fits, whatever its size.
      */
     boolean fits(long batchedBytes, long length) {
-        return offset + batchedBytes + length <= current.bytes() - END_BYTES
-                || (offset == firstRecordEnd && batchedBytes == 0);
+        return offset() + batchedBytes + length <= current.bytes() - END_BYTES
+                || (offset() == firstRecordEnd && batchedBytes == 0);
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the writer updates it.
+    /** Whether a write is likely to reach only the page cache: no fsync is running, and recent writes were fast. */
+    boolean isWriteLikelyFast() {
+        return capacity == LogCapacity.ENOUGH
+                && syncTimer.elapsedNanos() == 0
+                && System.nanoTime() - slowDiskEndNanos >= 0;
+    }
+
+    /** Writes records after the staged mark, and waits if there is no disk space for them. */
     void write(long address, long length) throws IOException {
         while (!tryWrite(address, length)) {
             capacity = LogCapacity.NONE;
             LockSupport.parkNanos(RETRY_NANOS);
         }
-        offset += length;
-        totalBytesWritten += length;
-        synchronized (this) {
-            written = new WalPosition(current.header().number(), offset);
-            writtenSalt = salt();
-        }
     }
 
     /**
-     * Writes data; false if there was no disk space. This can happen only for a record larger than a segment, or on
-     * file systems that cannot reserve space. The data that was not written stays in memory and waits.
+     * Writes records after the staged mark; false if there was no disk space. This can happen only for a record larger
+     * than a segment, or on file systems that cannot reserve space. The next write must then repeat these records.
      */
-    private boolean tryWrite(long address, long length) throws IOException {
+    boolean tryWrite(long address, long length) throws IOException {
+        if (stagedMarkBytes == 0) {
+            return tryAppend(address, length);
+        }
+        long mark = controlRecordBuffer.address();
+        if (length > COPIED_BATCH_BYTES_MAX) {
+            return tryAppend(mark, stagedMarkBytes) && tryAppend(address, length);
+        }
+        RawMemory.copy(address, mark + stagedMarkBytes, length);
+        return tryAppend(mark, stagedMarkBytes + length);
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the holder of the write lock updates it.
+    private boolean tryAppend(long address, long length) throws IOException {
         writeTimer.begin();
         try {
             current.file().write(offset, address, length);
-            return true;
         } catch (IOException e) {
             if (stopping || !FileErrors.isFull(e)) {
                 throw e;
             }
             return false;
         } finally {
-            writeTimer.end();
+            long nanos = writeTimer.end();
+            if (nanos > SLOW_WRITE_NANOS) {
+                slowDiskEndNanos = System.nanoTime() + SLOW_DISK_FACTOR * nanos;
+            }
         }
+        stagedMarkBytes = 0;
+        offset += length;
+        totalBytesWritten += length;
+        synchronized (this) {
+            written = new WalPosition(current.header().number(), offset);
+            writtenSalt = salt();
+        }
+        return true;
     }
 
     /** Returns how long the write or fsync in progress has been waiting for the disk. */
@@ -255,20 +296,30 @@ final class WalSegmentChain implements Closeable {
             currentFile = nextSegment.file();
         }
         current = nextSegment;
+        // The start record has the synced position too.
+        stagedMarkBytes = 0;
         offset = WalSegmentHeader.BYTES;
         next.prepare(nextSegment.header().number() + 1);
         writeStartRecord(time, sequences);
     }
 
-    /** Writes a mark record with the synced position, if that has advanced since the last mark. */
-    void writeSyncMarkIfAdvanced(long time) throws IOException {
+    /** Lets the next write begin with a mark record, if the synced position has advanced since the last mark. */
+    void stageSyncMarkIfAdvanced(long time) {
         WalPosition synced = syncedPosition();
         // A segment that an oversized record has already extended may grow further.
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
         // If the mark does not fit, the start record of the next segment carries the position.
         if (fits && synced.isAfter(lastMarkedPosition)) {
-            writeControl(WalRecordFormat.MARK, time, synced, new long[0]);
+            stagedMarkBytes = putControl(WalRecordFormat.MARK, time, synced, NO_SEQUENCES);
             lastMarkedPosition = synced;
+        }
+    }
+
+    /** As {@link #stageSyncMarkIfAdvanced}, and writes the mark without other records. */
+    void writeSyncMarkIfAdvanced(long time) throws IOException {
+        stageSyncMarkIfAdvanced(time);
+        if (stagedMarkBytes > 0) {
+            write(controlRecordBuffer.address(), 0);
         }
     }
 
@@ -291,10 +342,15 @@ final class WalSegmentChain implements Closeable {
     }
 
     private void writeControl(byte type, long time, WalPosition synced, long[] sequences) throws IOException {
+        write(controlRecordBuffer.address(), putControl(type, time, synced, sequences));
+    }
+
+    /** Encodes a control record for the end of the file into {@link #controlRecordBuffer}, and returns its length. */
+    private int putControl(byte type, long time, WalPosition synced, long[] sequences) {
         long record = controlRecordBuffer.address();
         int length = WalRecordFormat.putControl(record, type, time, synced, sequences);
         WalRecordFormat.writeChecksum(controlRecordBuffer.checksum(), record, length, salt(), offset);
-        write(record, length);
+        return length;
     }
 
     /** Makes everything durable that was written before the call. */

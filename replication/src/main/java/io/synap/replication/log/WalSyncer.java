@@ -1,10 +1,11 @@
 package io.synap.replication.log;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
  * The background thread that fsyncs the log when the log writer does not: periodically, on request, or both.
- * Thread-safe. The interval does not depend on writes.
+ * Thread-safe. The interval does not depend on writes, and counts from the start of the previous fsync.
  */
 final class WalSyncer implements Runnable {
     private final long intervalMillis;
@@ -40,16 +41,18 @@ final class WalSyncer implements Runnable {
     @Override
     public void run() {
         boolean healthy = true;
-        while (healthy && awaitNextSync()) {
+        long startNanos = System.nanoTime();
+        while (healthy && awaitNextSync(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))) {
+            startNanos = System.nanoTime();
             healthy = sync.getAsBoolean();
         }
     }
 
     @SuppressWarnings("WaitNotInLoop") // A spurious wake-up only causes an early sync.
-    private synchronized boolean awaitNextSync() {
+    private synchronized boolean awaitNextSync(long elapsedMillis) {
         try {
             if (!requested && !stopped) {
-                wait(intervalMillis);
+                wait(intervalMillis == 0 ? 0 : Math.max(1, intervalMillis - elapsedMillis));
             }
         } catch (InterruptedException e) {
             // This thread is normally never interrupted; if it is, one more sync is safe.

@@ -10,7 +10,7 @@ import java.time.Clock;
 /**
  * Moves write-ahead log records from the ring buffer into segment files. It adds their checksums in place, and writes
  * adjacent records with one system call. A ring slot starts with a length word, which is 0 until the slot is published.
- * A <em>stub</em> slot points to a large record outside the ring. Confined to the log writer's thread.
+ * A <em>stub</em> slot points to a large record outside the ring. Confined to the log's write lock.
  */
 final class WalWriter {
     private static final int STUB_ADDRESS_OFFSET = 8;
@@ -18,6 +18,9 @@ final class WalWriter {
 
     /** Large enough that system calls cost little, and small enough that the data is still in the CPU cache. */
     private static final long BATCH_BYTES_MAX = 512 << 10;
+
+    /** The most that an event loop writes itself; larger batches are worth the hand-off to the writer's thread. */
+    private static final long INLINE_BATCH_BYTES_MAX = 64 << 10;
 
     private final WalAppendBuffer appendBuffer;
     private final WalRingBuffer ring;
@@ -31,7 +34,10 @@ final class WalWriter {
     /** The ring position of the first record that is not written to the file yet. */
     private long batchStart;
 
-    private long recordCount;
+    /** The end of an inline batch that found no disk space. Its records have their checksums, and are written next. */
+    private long refusedBatchEnd;
+
+    private long drainedRecords;
 
     WalWriter(WalAppendBuffer appendBuffer, WalSegmentChain chain, Clock clock, long[] sequences) {
         this.appendBuffer = appendBuffer;
@@ -51,13 +57,14 @@ final class WalWriter {
      * was written.
      */
     boolean drain() throws IOException {
-        long position = ring.consumed();
+        flush(refusedBatchEnd);
+        drainedRecords = 0;
+        long position = batchStart;
         long end = ring.publishable();
-        batchStart = position;
         if (position == end || ring.lengthWordAt(position) == 0) {
             return false;
         }
-        chain.writeSyncMarkIfAdvanced(clock.millis());
+        chain.stageSyncMarkIfAdvanced(clock.millis());
         while (position < end) {
             long lengthWord = ring.lengthWordAt(position);
             if (lengthWord == 0) {
@@ -76,15 +83,49 @@ final class WalWriter {
                 addToBatch(position, lengthWord);
                 position += lengthWord;
             }
-            recordCount++;
+            drainedRecords++;
         }
         flush(position);
         return true;
     }
 
-    /** The number of records that were taken from the ring buffer. */
-    long recordCount() {
-        return recordCount;
+    /** The number of records that the last {@link #drain} has written. */
+    long drainedRecords() {
+        return drainedRecords;
+    }
+
+    /**
+     * As {@link #drain}, but only if one small write suffices and is likely to be fast. It never waits for disk space or
+     * for the next segment. Returns whether any record was written.
+     */
+    boolean drainInline() throws IOException {
+        long position = batchStart;
+        // The end is read before the external bytes, which are counted before their stub is claimed.
+        long end = ring.publishable();
+        boolean isOneSmallWrite = end - position <= INLINE_BATCH_BYTES_MAX
+                && refusedBatchEnd <= position
+                && appendBuffer.externalBytes.get() == 0
+                && !ring.wrapsBetween(position, end)
+                && chain.fits(WalRecordFormat.MARK_BYTES, end - position);
+        if (position == end || ring.lengthWordAt(position) == 0 || !isOneSmallWrite || !chain.isWriteLikelyFast()) {
+            return false;
+        }
+        chain.stageSyncMarkIfAdvanced(clock.millis());
+        for (long length; position < end && (length = ring.lengthWordAt(position)) != 0; position += length) {
+            addToBatch(position, length);
+        }
+        if (!chain.tryWrite(ring.address(batchStart), position - batchStart)) {
+            refusedBatchEnd = position;
+            return false;
+        }
+        ring.consume(position);
+        batchStart = position;
+        return true;
+    }
+
+    /** Commits everything that is written. Must follow a completed drain, so that the sequences are those of the file. */
+    void commitWritten(WalCommitWatermark watermark) {
+        watermark.advance(batchStart, sequences);
     }
 
     private void addToBatch(long position, long length) throws IOException {
@@ -148,9 +189,11 @@ final class WalWriter {
         }
     }
 
-    /** Writes a mark record with the synced position. Called when there is nothing else to write. */
+    /** Writes a mark record with the synced position. Does nothing if there are other records to write. */
     void markIdle() throws IOException {
-        chain.writeSyncMarkIfAdvanced(clock.millis());
+        if (ring.claimed() == ring.consumed()) {
+            chain.writeSyncMarkIfAdvanced(clock.millis());
+        }
     }
 
     /** Closes the log; everything must be written and synced before. */

@@ -4,8 +4,8 @@ import io.synap.replication.history.ShardSequenceVector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write-ahead log of a node. It stores operations, and reports when clients may see them: after an fsync, or after
- * a quorum has committed them. Thread-safe; the operations of a shard are appended under its lock, in the order of
+ * The write-ahead log of a node. It stores operations, and reports when they are <em>committed</em>, so that clients may
+ * see them: when the fsync policy is satisfied, or when a quorum has stored them. Thread-safe; the operations of a shard are appended under its lock, in the order of
  * their sequences.
  *
  * <p>A <em>log position</em> counts the bytes appended since the process started. It is not stored.
@@ -32,7 +32,7 @@ public interface WriteAheadLog {
     /**
      * Appends an operation that this node has executed. Must be called under the shard's lock, after {@link #hasCapacity}.
      *
-     * @return the log position that {@link #synced} must reach before anyone may rely on the operation
+     * @return the log position that {@link #committed} must reach before anyone may rely on the operation
      */
     long append(int shard, long sequence, long time, long operation, int length);
 
@@ -45,11 +45,19 @@ public interface WriteAheadLog {
     /** Ends a batch of appends. */
     void endBatch();
 
+    /**
+     * As {@link #endBatch}, but the calling thread may write a small batch itself. Only for the server's own event
+     * loops: an interrupt during the write would close the log's file.
+     */
+    default void endBatchOrWriteInline() {
+        endBatch();
+    }
+
     /** Requests that {@link #synced} soon reaches everything appended so far, whatever the policy. */
     void requestSync();
 
     /**
-     * Returns the log position that {@link #synced} must reach before the results of earlier reads may be sent to
+     * Returns the log position that {@link #committed} must reach before the results of earlier reads may be sent to
      * clients, or 0 if they may be sent at once. Reaching it proves that no other server has written meanwhile.
      */
     long readBarrier();
@@ -62,5 +70,21 @@ public interface WriteAheadLog {
     long synced();
 
     /** Adds a listener that is called when {@link #synced} has advanced. */
-    void onSynced(FsyncListener listener);
+    void onSynced(LogPositionListener listener);
+
+    /** The log position before which clients may see all operations. */
+    default long committed() {
+        return synced();
+    }
+
+    /** Whether a shard's operations up to this sequence are known to be committed. */
+    default boolean isCommitted(int shard, long sequence) {
+        ShardSequenceVector committed = sequences();
+        return committed != null && sequence <= committed.get(shard);
+    }
+
+    /** Adds a listener that is called when {@link #committed} has advanced. */
+    default void onCommitted(LogPositionListener listener) {
+        onSynced(listener);
+    }
 }

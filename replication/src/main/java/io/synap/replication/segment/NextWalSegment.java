@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The next segment, which is prepared while the current one is written. Confined to the log writer's thread. If there
+ * The next segment, which is prepared while the current one is written. Confined to the log's write lock. If there
  * is no disk space, preparing is retried until there is.
  */
 public final class NextWalSegment {

@@ -179,7 +179,7 @@ final class SimulatedFile implements FileHandle {
             long given = Math.clamp(content.allocated - position, 0, length);
             long room = given + (given == length ? 0 : files.spend(path, length - given));
             content.write(position, bytes, (int) room);
-            if (room < length) {
+            if (room < length || files.failsWritesAsFull) {
                 throw new IOException("No space left on device");
             }
         }

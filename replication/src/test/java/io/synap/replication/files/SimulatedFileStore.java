@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * durable remains.
  */
 public final class SimulatedFileStore implements FileStore {
+    boolean failsWritesAsFull;
+    private volatile Runnable beforeSync = () -> {};
+
     /** A change of a name in a directory: it now refers to a file, or it was removed. The changes of one rename have the same operation number. */
     private record NameChange(Path name, SimulatedFile.Content content, boolean present, long operation) {}
 
@@ -224,6 +227,16 @@ public final class SimulatedFileStore implements FileStore {
         fullFiles = files;
     }
 
+    /** Lets every write find the disk full, even in allocated space, as on a copy-on-write file system. */
+    public synchronized void failWritesAsFull(boolean fails) {
+        failsWritesAsFull = fails;
+    }
+
+    /** Runs the action before each sync of a file. Writes continue while it blocks. */
+    public void beforeEachSync(Runnable action) {
+        beforeSync = action;
+    }
+
     public synchronized void failDeletions(Predicate<Path> files) {
         lastingFiles = files;
     }
@@ -316,6 +329,7 @@ public final class SimulatedFileStore implements FileStore {
     }
 
     void spendSyncLatency() {
+        beforeSync.run();
         // The log's writer is unparked by appends, which must not shorten the wait.
         long end = System.nanoTime() + syncLatencyNanos;
         for (long left = syncLatencyNanos; left > 0; left = end - System.nanoTime()) {

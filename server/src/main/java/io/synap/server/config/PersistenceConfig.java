@@ -13,9 +13,9 @@ public record PersistenceConfig(
         Path dir,
 
         @Setting(
-                value = "everysec",
+                value = "always",
                 about = "Fsync policy of the write-ahead log: before every reply, every second, or left to the "
-                        + "operating system.")
+                        + "operating system. Only a power failure or a kernel crash loses unsynced writes.")
         FsyncPolicy fsync,
 
         @Setting(value = "64mb", range = "1mb..1gb", about = "Segment size of the write-ahead log.")

@@ -18,8 +18,8 @@ record KeyspaceNotificationWiring(PubSubService pubSub, PubSubDispatcher dispatc
         EventLoop eventLoop = VertxInternals.eventLoop(vertx.getOrCreateContext());
         KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(pubSub, pubSub.dispatcher(eventLoop));
         KeyspaceNotificationPublisher notifier =
-                new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::syncedPosition, publisher);
-        node.onSynced(position -> notifier.wake());
+                new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::committedPosition, publisher);
+        node.onCommitted(position -> notifier.wake());
         telemetry.add(families -> {
             families.counter(
                     "keyspace_notifications_total",

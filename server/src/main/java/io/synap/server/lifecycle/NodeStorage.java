@@ -343,11 +343,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         DataMemoryBudget budget = new DataMemoryBudget(
                 engine::usedBytes, config.memoryLimitBytes(), config.memory().policy());
         budget.setMessagingPercentMax(config.memory().messagesPercentMax());
-        boolean repliesAwaitSync = replicatedLog != null || config.persistence().fsync() == FsyncPolicy.ALWAYS;
         DataNode node = new DataNode(
                 engine,
                 replicatedLog == null ? log : replicatedLog,
-                repliesAwaitSync,
                 budget,
                 createClock(
                         platform.clocks(), engine, persistence, config.cluster().enabled()),

@@ -12,8 +12,8 @@ final class ConfigDocsGenerator {
 
         The server uses the first value that it finds for a setting, in this order:
 
-        1. the command line: `--set persistence.fsync=always`; if repeated, the last one
-        2. the environment: `SYNAP_PERSISTENCE_FSYNC=always`
+        1. the command line: `--set persistence.fsync=everysec`; if repeated, the last one
+        2. the environment: `SYNAP_PERSISTENCE_FSYNC=everysec`
         3. the file named by `--config FILE` or `SYNAP_CONFIG`, else `./config.yml`
         4. the default
 

@@ -75,7 +75,7 @@ final class NonDefaultSettings {
         others.put("memory.messages_percent_max", "60");
         others.put("persistence.enabled", "false");
         others.put("persistence.dir", "/var/lib/synap");
-        others.put("persistence.fsync", "always");
+        others.put("persistence.fsync", "os");
         others.put("persistence.segment_bytes", "128mb");
         others.put("persistence.ring_bytes", "24mb");
         others.put("persistence.snapshot.log_bytes", "1gb");

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 public final class TestServer implements AutoCloseable {
     private static final Pattern HTTP_ADDRESS = Pattern.compile(".*http=(\\S+).*");
 
+    /** Most tests write sequentially. Those of durability set their policy, or start a server from a configuration. */
+    private static final String NO_FSYNC_WAIT = "persistence.fsync=everysec";
+
     private volatile SynapServer server;
     private volatile @Nullable Thread restarter;
     private volatile boolean requiresCleanStop;
@@ -68,7 +71,7 @@ public final class TestServer implements AutoCloseable {
 
     /** Starts a server on free ports, with settings such as {@code persistence.enabled=false}. */
     public static TestServer start(String... settings) throws IOException {
-        List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0"));
+        List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0", NO_FSYNC_WAIT));
         all.addAll(List.of(settings));
         return start(SynapConfig.load(null, Map.of(), all));
     }
@@ -112,6 +115,7 @@ public final class TestServer implements AutoCloseable {
                 "resp.port=" + TestPorts.free(),
                 "replication.port=" + TestPorts.free(),
                 "persistence.dir=" + data,
+                NO_FSYNC_WAIT,
                 "replication.name=" + data.getFileName()));
         all.addAll(List.of(settings));
         SynapConfig config = TestEventLoops.applyTo(SynapConfig.load(null, Map.of(), all));

@@ -56,7 +56,7 @@ final class ShardMigrationCommitter {
     ShardMigrationCommitter(DataNode node) {
         this.node = node;
         this.shardAccessor = node.newAccessor();
-        node.onSynced(position -> {
+        node.onCommitted(position -> {
             synchronized (commitSignal) {
                 commitSignal.notifyAll();
             }
@@ -171,7 +171,7 @@ final class ShardMigrationCommitter {
     private void awaitCommit(long position) throws IOException, InterruptedException {
         Deadline deadline = node.scheduler().deadline(COMMIT_TIMEOUT);
         synchronized (commitSignal) {
-            while (position > node.syncedPosition()) {
+            while (position > node.committedPosition()) {
                 if (node.role() != ReplicationRole.PRIMARY || deadline.isExpired()) {
                     throw new IOException(
                             "the members of group " + node.groups().ownGroup() + " did not commit the change");

@@ -662,7 +662,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /**
      * Sends the output.
      *
-     * @param position the log position that must be synced first; 0 to send immediately
+     * @param position the {@linkplain io.synap.server.core.node.AwaitedPositions awaited position}; 0 to send immediately
      */
     protected abstract void send(long position);
 

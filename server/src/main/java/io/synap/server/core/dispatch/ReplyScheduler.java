@@ -11,6 +11,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.RequestLoggingContext;
+import io.synap.server.core.node.AwaitedPositions;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotencySequencer;
@@ -49,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A handler can also finish later: in slices ({@link #respondInSlices}), as a long poll ({@link #startLongPoll}), or after an
  * asynchronous result. The requests of a loop share one {@link ShardAccessor}, so the log position that a reply depends
- * on is saved in the reply before other requests run. The reply is sent only after that position is synced and any wait
+ * on is saved in the reply before other requests run. The reply is sent only after that position is committed and any wait
  * for replicas has ended.
  */
 public final class ReplyScheduler {
@@ -490,15 +491,14 @@ public final class ReplyScheduler {
                 && reply.mustDropForReplyBudget(reply.out().size())) {
             refuseForMemory(reply);
         }
-        if (reply.durability().onDisk()) {
-            // This does not block: it raises the log position that the reply waits for.
-            access.holdRepliesUntilLastWriteSynced();
-        }
         endSliceAndSaveAwaitedPosition(reply);
         // Position 0 sends immediately: health and metrics probes must respond even while the log is stalled.
         long position = reply.awaitedPosition != 0 && reply.isProbe() ? 0 : reply.awaitedPosition;
+        if (reply.durability().onDisk() && access.lastWritePosition() > node.syncedPosition()) {
+            position = AwaitedPositions.both(position, AwaitedPositions.synced(access.lastWritePosition()));
+        }
         RequestSpan span = reply.span();
-        if (span != null && position > node.syncedPosition()) {
+        if (span != null && !node.hasReached(position)) {
             span.beginSyncWait();
             syncBarrier.await(position, span::endSyncWait);
         }

@@ -154,7 +154,7 @@ public final class CrossShardKeyScanner {
 
     /** The number of keys in the database, without those whose deadline has passed. Locks one shard after the other. */
     public long keyCount() {
-        if (!node.repliesAwaitSync()) {
+        if (node.log() == null) {
             return KeyCounts.of(access, access.database()).keys();
         }
         // Open each shard, so that the reply waits until the counted writes are durable.

@@ -15,7 +15,7 @@ import io.synap.protocol.oplog.TopicOperation;
 import io.synap.protocol.oplog.TopicOperationCodec;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.FsyncListener;
+import io.synap.replication.log.LogPositionListener;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.log.WriteAheadLog;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>A write is visible in memory before it is durable. The node therefore tracks the last log position of each shard.
- * Where replies must wait for an fsync or a Raft commit, they are held until {@link #syncedPosition} reaches that position. A
+ * Replies are held until {@link #committedPosition} reaches that position. A
  * role change locks all shards, so no operation spans two roles.
  *
  * <p>The node is fail-stop. If applying or logging an operation fails, memory and log may differ, so {@link #failStop}
@@ -77,7 +77,6 @@ public final class DataNode {
     private final KeyChangeNotifier keyChanges = new KeyChangeNotifier();
     private final ShardTransactionLocks replayLocks;
     private final @Nullable WriteAheadLog log;
-    private final boolean repliesAwaitSync;
     private final DataMemoryBudget budget;
     private final NodeClock time;
     private final ClusterScheduler scheduler;
@@ -113,12 +112,10 @@ public final class DataNode {
      * A node with a recovered state.
      *
      * @param log null without persistence
-     * @param repliesAwaitSync whether replies wait until the log is synced (fsync always)
      */
     public DataNode(
             StorageEngine engine,
             @Nullable WriteAheadLog log,
-            boolean repliesAwaitSync,
             DataMemoryBudget budget,
             NodeClock time,
             RandomGenerator random,
@@ -130,7 +127,6 @@ public final class DataNode {
         this.longScriptLocks = new LongScriptLocks();
         this.replayLocks = new ShardTransactionLocks(this);
         this.log = log;
-        this.repliesAwaitSync = repliesAwaitSync;
         this.budget = budget;
         this.time = time;
         this.random = random;
@@ -144,11 +140,10 @@ public final class DataNode {
     public DataNode(
             StorageEngine engine,
             @Nullable WriteAheadLog log,
-            boolean repliesAwaitSync,
             DataMemoryBudget budget,
             Clock clock,
             RandomGenerator random) {
-        this(engine, log, repliesAwaitSync, budget, NodeClock.of(clock), random, ClusterScheduler.system());
+        this(engine, log, budget, NodeClock.of(clock), random, ClusterScheduler.system());
     }
 
     /** Creates an accessor, to be used by one thread only. */
@@ -262,7 +257,7 @@ public final class DataNode {
                 keyChanges.onApplied(record.shard(i), record.operation(i));
             }
             long position = Objects.requireNonNull(log).appendReplayed(record);
-            replayNotifications.enqueueBuffered(repliesAwaitSync ? position : 0);
+            replayNotifications.enqueueBuffered(position);
             for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
                 setAppendedPosition(Long.numberOfTrailingZeros(remaining), position);
             }
@@ -449,6 +444,25 @@ public final class DataNode {
         return evictedKeys.sum();
     }
 
+    /** The log position up to which clients may see everything; the maximum without a log. */
+    public long committedPosition() {
+        return log == null ? Long.MAX_VALUE : log.committed();
+    }
+
+    /** Whether output that waits for this {@linkplain AwaitedPositions awaited position} may be sent. */
+    public boolean hasReached(long awaited) {
+        return AwaitedPositions.needsFsync(awaited)
+                ? AwaitedPositions.logPosition(awaited) <= syncedPosition()
+                : awaited <= committedPosition();
+    }
+
+    /** Requests an fsync of everything that is appended, whatever the policy. */
+    public void requestSync() {
+        if (log != null) {
+            log.requestSync();
+        }
+    }
+
     /** The log position up to which everything is synced; the maximum without a log. */
     public long syncedPosition() {
         return log == null ? Long.MAX_VALUE : log.synced();
@@ -467,9 +481,16 @@ public final class DataNode {
      * Adds a listener that the log writer calls after each fsync. The listener must only hand the notification over to
      * its own thread.
      */
-    public void onSynced(FsyncListener listener) {
+    public void onSynced(LogPositionListener listener) {
         if (log != null) {
             log.onSynced(listener);
+        }
+    }
+
+    /** As {@link #onSynced}, for {@link #committedPosition}. An event loop may call the listener too. */
+    public void onCommitted(LogPositionListener listener) {
+        if (log != null) {
+            log.onCommitted(listener);
         }
     }
 
@@ -524,10 +545,6 @@ public final class DataNode {
     @Nullable
     WriteAheadLog log() {
         return log;
-    }
-
-    boolean repliesAwaitSync() {
-        return repliesAwaitSync;
     }
 
     Shard shard(int index) {

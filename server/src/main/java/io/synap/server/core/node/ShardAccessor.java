@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #refreshClockAndBudget} reads the clock once for the batch, and {@link #beginCommand} starts each command.
  *   <li>Before a write, call {@link #hasLogSpace}. If it returns false, stop, and continue after {@link #whenLogSpace}.
  *   <li>{@link #endBatch} wakes the log writer.
- *   <li>The results may be sent once {@link DataNode#syncedPosition} has reached {@link #takeAwaitedPosition}. That applies to
+ *   <li>The results may be sent once {@link DataNode#committedPosition} has reached {@link #takeAwaitedPosition}. That applies to
  *       reads too, which may have seen writes that are not durable yet.
  * </ol>
  *
@@ -139,7 +139,7 @@ public final class ShardAccessor {
         this.admission = admission;
         admission.transaction = transaction;
         this.expiryBuilder = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
-        this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
+        this.waker = new WalWriterWaker(log);
         this.idempotencyStamper = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.historyReader = new HistoryReader(this);
@@ -531,7 +531,7 @@ public final class ShardAccessor {
         Shard shard = lockShardOfName(key, keyLength);
         lockedShard = shard;
         long entry = shard.find(key, keyLength, now);
-        walPositions.observe(shard.index(), entry);
+        walPositions.observe(shard, entry);
         return entry;
     }
 
@@ -562,6 +562,7 @@ public final class ShardAccessor {
     public long findLocked(int index, long key, int keyLength, ValueType type) {
         Shard shard = shard(index);
         long entry = shard.find(key, keyLength, now);
+        walPositions.observe(shard, entry);
         if (!isAbsentOrHasType(shard, entry, key, keyLength, type)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
@@ -585,7 +586,11 @@ public final class ShardAccessor {
 
     /** As {@link #openEntry}, without an effect on the key's access statistics. */
     public long openEntryWithoutTouch(long key, int keyLength) {
-        return open(key, keyLength).peek(key, keyLength, now);
+        Shard shard = lockShardOfName(key, keyLength);
+        lockedShard = shard;
+        long entry = shard.peek(key, keyLength, now);
+        walPositions.observe(shard, entry);
+        return entry;
     }
 
     /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
@@ -613,7 +618,10 @@ public final class ShardAccessor {
 
     /** Finds an entry in a shard that this accessor has locked; 0 if it is absent. */
     public long findLocked(long key, int keyLength) {
-        return shard(HashSlots.shardOf(key, keyLength)).find(key, keyLength, now);
+        Shard shard = shard(HashSlots.shardOf(key, keyLength));
+        long entry = shard.find(key, keyLength, now);
+        walPositions.observe(shard, entry);
+        return entry;
     }
 
     /** Whether keymiss notifications have subscribers. */
@@ -709,6 +717,16 @@ public final class ShardAccessor {
 
     /** Ends a transaction. The outermost one appends its record and releases the locks. */
     public void commit() {
+        commit(/* onlyReadKeys= */ false);
+    }
+
+    /**
+     * As {@link #commit()}.
+     *
+     * @param onlyReadKeys whether the transaction has only read keys, through this accessor's {@code findLocked} and
+     *     {@code openEntry} methods. Its reply then waits only for the writes to those keys, not for their shards
+     */
+    public void commit(boolean onlyReadKeys) {
         if (--transaction.depth > 0) {
             return;
         }
@@ -719,7 +737,10 @@ public final class ShardAccessor {
                 spaceGuard.recordAppend(transaction.record.bytes());
                 walPositions.recordWrites(transaction.writtenShards, position);
             }
-            syncPosition = walPositions.observeAll(transaction.locks.held());
+            syncPosition = walPositions.requiredPositionOfAll(transaction.locks.held());
+            if (!onlyReadKeys || transaction.writtenShards != 0) {
+                walPositions.observePosition(syncPosition);
+            }
             notifications.enqueueBuffered(syncPosition);
         } catch (Throwable e) {
             throw node.failStop(e);
@@ -1149,9 +1170,14 @@ public final class ShardAccessor {
         waker.coalesceOn(loop);
     }
 
+    /** Lets the event loop write small batches to the log itself. Only for a thread that nobody interrupts. */
+    public void allowInlineLogWrites() {
+        waker.allowInlineWrites();
+    }
+
     /**
-     * The log position that must be synced before the results since the last call may be sent; 0 if they can be sent at
-     * once. See {@link DataNode#syncedPosition}.
+     * The log position that must be committed before the results since the last call may be sent; 0 if they can be sent at
+     * once. See {@link DataNode#committedPosition}.
      */
     public long takeAwaitedPosition() {
         return walPositions.takeAwaitedPosition();
@@ -1183,17 +1209,6 @@ public final class ShardAccessor {
     /** As {@link #holdReplyForShardWrites}, for the completed writes of {@link SystemRecordService}. */
     public void holdReplyForSystemRecordWrites() {
         walPositions.adoptSystemRecordPosition();
-    }
-
-    /** As {@link #lastWritePosition}, and requests a sync of the log under every fsync policy. */
-    public long requestSyncOfLastWrite() {
-        var _ = walPositions.sync();
-        return walPositions.lastWrite();
-    }
-
-    /** Holds the results of this batch until the last write is synced, under every fsync policy. */
-    public void holdRepliesUntilLastWriteSynced() {
-        walPositions.awaitLast();
     }
 
     /** Returns a sink that discards values. */

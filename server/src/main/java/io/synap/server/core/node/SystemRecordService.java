@@ -205,7 +205,7 @@ public final class SystemRecordService implements AutoCloseable {
         if (accessor == null) {
             accessor = node.newAccessor();
             access = accessor;
-            node.onSynced(_ -> LockSupport.unpark(threadAwaitingSync));
+            node.onCommitted(_ -> LockSupport.unpark(threadAwaitingSync));
         }
         return accessor;
     }
@@ -230,7 +230,7 @@ public final class SystemRecordService implements AutoCloseable {
     private void awaitSync(long position) {
         threadAwaitingSync = Thread.currentThread();
         try {
-            while (position > node.syncedPosition()) {
+            while (position > node.committedPosition()) {
                 SynapException refusal = node.writeRefusal();
                 if (refusal != null && refusal.code() == ErrorCode.STORAGE_FAILED) {
                     throw refusal;

@@ -1,22 +1,17 @@
 package io.synap.server.core.node;
 
+import io.synap.engine.Shard;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WriteAheadLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks two log positions for an accessor: that of its last write, and the one that must be synced before its results
- * are sent. Confined to the thread of that accessor.
+ * Tracks two log positions for an accessor: that of its last write, and the one that must be committed before its
+ * results are sent. A read also waits for the writes that it has seen. Confined to the thread of that accessor.
  */
 final class WalPositionTracker {
     private final DataNode node;
     private final @Nullable WriteAheadLog log;
-
-    /**
-     * Whether replies wait for an fsync or a Raft commit. If so, a read must also wait for the writes that it has seen.
-     */
-    private final boolean repliesAwaitSync;
 
     private long awaitedPosition;
     private long lastWritePosition;
@@ -24,7 +19,6 @@ final class WalPositionTracker {
     WalPositionTracker(DataNode node) {
         this.node = node;
         this.log = node.log();
-        this.repliesAwaitSync = node.repliesAwaitSync();
     }
 
     /** Sets the log position of an appended operation. */
@@ -40,14 +34,18 @@ final class WalPositionTracker {
         }
     }
 
-    /** Like {@link #observe(int)}, for a set of shards. Returns their highest {@link #requiredPosition}. */
-    long observeAll(long shards) {
+    /** Returns the highest {@link #requiredPosition} of a set of shards. */
+    long requiredPositionOfAll(long shards) {
         long highest = 0;
-        for (long remaining = repliesAwaitSync ? shards : 0; remaining != 0; remaining &= remaining - 1) {
+        for (long remaining = log == null ? 0 : shards; remaining != 0; remaining &= remaining - 1) {
             highest = Math.max(highest, requiredPosition(Long.numberOfTrailingZeros(remaining)));
         }
-        awaitedPosition = Math.max(awaitedPosition, highest);
         return highest;
+    }
+
+    /** Records that the results of this batch depend on the log up to this position. */
+    void observePosition(long position) {
+        awaitedPosition = Math.max(awaitedPosition, position);
     }
 
     /**
@@ -65,9 +63,7 @@ final class WalPositionTracker {
 
     /** Records that the results of this batch depend on the state of a shard. */
     void observe(int shard) {
-        if (repliesAwaitSync) {
-            awaitedPosition = Math.max(awaitedPosition, node.appendedPosition(shard));
-        }
+        observePosition(requiredPosition(shard));
     }
 
     /**
@@ -77,20 +73,20 @@ final class WalPositionTracker {
      *
      * @param entry the native address of the key's entry; 0 if the key is absent
      */
-    void observe(int shard, long entry) {
-        if (repliesAwaitSync && (entry == 0 || !isCommitted(shard, KeyValueEntry.version(entry)))) {
-            observe(shard);
+    void observe(Shard shard, long entry) {
+        if (log != null && (entry == 0 || !log.isCommitted(shard.index(), lastChangeOf(shard, entry)))) {
+            observe(shard.index());
         }
     }
 
-    private boolean isCommitted(int shard, long sequence) {
-        ShardSequenceVector committed = log == null ? null : log.sequences();
-        return committed != null && sequence <= committed.get(shard);
+    /** SWAPDB moves keys to another database without changing their versions. */
+    private static long lastChangeOf(Shard shard, long entry) {
+        return Math.max(KeyValueEntry.version(entry), shard.lastSwapSequence());
     }
 
     /** The log position that notifications of a shard must wait for; 0 for none. */
     long requiredPosition(int shard) {
-        return repliesAwaitSync ? node.appendedPosition(shard) : 0;
+        return log == null ? 0 : node.appendedPosition(shard);
     }
 
     long lastWrite() {
@@ -99,7 +95,7 @@ final class WalPositionTracker {
 
     /**
      * Returns and resets the position that results must wait for, including the log's read barrier; 0 if it is already
-     * synced.
+     * committed.
      */
     long takeAwaitedPosition() {
         if (log == null) {
@@ -107,21 +103,6 @@ final class WalPositionTracker {
         }
         long position = Math.max(awaitedPosition, log.readBarrier());
         awaitedPosition = 0;
-        return position > log.synced() ? position : 0;
-    }
-
-    /** Requests a sync of the last write under every fsync policy; returns false if it is synced already. */
-    boolean sync() {
-        boolean unsynced = log != null && lastWritePosition > log.synced();
-        if (log != null && unsynced) {
-            log.requestSync();
-        }
-        return unsynced;
-    }
-
-    void awaitLast() {
-        if (sync()) {
-            awaitedPosition = Math.max(awaitedPosition, lastWritePosition);
-        }
+        return position > log.committed() ? position : 0;
     }
 }

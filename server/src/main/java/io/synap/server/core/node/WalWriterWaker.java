@@ -4,28 +4,28 @@ import io.synap.replication.log.WriteAheadLog;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes the log's writer after an accessor has appended operations. Confined to the thread of that accessor. */
+/** Lets the log write the operations that an accessor has appended. Confined to the thread of that accessor. */
 final class WalWriterWaker {
     private final @Nullable WriteAheadLog log;
-    private final boolean repliesAwaitSync;
     /** The last position for which the writer was woken. */
     private long lastWakePosition;
 
     private @Nullable Executor eventLoop;
+    private boolean writesInline;
     private boolean wakeScheduled;
     private final Runnable wakeWriter = this::wakeCoalesced;
 
-    WalWriterWaker(@Nullable WriteAheadLog log, boolean repliesAwaitSync) {
+    WalWriterWaker(@Nullable WriteAheadLog log) {
         this.log = log;
-        this.repliesAwaitSync = repliesAwaitSync;
     }
 
-    /**
-     * If replies wait for the disk, wakes the writer only after the event loop has read all ready sockets, so that they
-     * share one fsync.
-     */
+    /** Wakes the writer only after the event loop has read all ready sockets, so that they share one write and fsync. */
     void coalesceOn(Executor loop) {
         eventLoop = loop;
+    }
+
+    void allowInlineWrites() {
+        writesInline = true;
     }
 
     /** Ends a batch at this log position. */
@@ -35,7 +35,7 @@ final class WalWriterWaker {
         }
         lastWakePosition = position;
         Executor loop = eventLoop;
-        if (loop == null || !repliesAwaitSync) {
+        if (loop == null) {
             log.endBatch();
         } else if (!wakeScheduled) {
             wakeScheduled = true;
@@ -45,7 +45,9 @@ final class WalWriterWaker {
 
     private void wakeCoalesced() {
         wakeScheduled = false;
-        if (log != null) {
+        if (log != null && writesInline) {
+            log.endBatchOrWriteInline();
+        } else if (log != null) {
             log.endBatch();
         }
     }

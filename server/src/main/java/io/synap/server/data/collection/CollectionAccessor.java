@@ -45,7 +45,7 @@ public final class CollectionAccessor {
             try {
                 handler.execute(request);
             } finally {
-                request.access().commit();
+                request.access().commit(request.isPlainRead());
             }
         };
     }

@@ -317,7 +317,7 @@ final class ChangeFeedLoop implements Runnable {
     private void awaitSyncAndFlush(ChangeFeedReader reader) {
         ShardAccessor currentAccessor = accessor;
         long requiredSync = currentAccessor == null ? 0 : currentAccessor.takeAwaitedPosition();
-        while (requiredSync > node.syncedPosition() && !stopping) {
+        while (requiredSync > node.committedPosition() && !stopping) {
             LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
         }
         // A stop abandons the wait, so from then on no reader may receive the changes that it has collected.

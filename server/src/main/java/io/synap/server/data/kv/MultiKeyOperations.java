@@ -92,7 +92,7 @@ final class MultiKeyOperations {
             }
             work.run();
         } finally {
-            adapter.access().commit();
+            adapter.access().commit(/* onlyReadKeys= */ !writes);
         }
         return true;
     }

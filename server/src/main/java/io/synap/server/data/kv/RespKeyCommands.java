@@ -192,7 +192,7 @@ final class RespKeyCommands {
             }
             call.reply().integer(present);
         } finally {
-            call.access().commit();
+            call.access().commit(/* onlyReadKeys= */ true);
         }
     }
 

@@ -74,7 +74,7 @@ final class RespStringCommands {
                 writeValueOrNull(call, i, accessor.findLocked(call.checkedKeyAddress(i), call.length(i)), call.reply());
             }
         } finally {
-            accessor.commit();
+            accessor.commit(/* onlyReadKeys= */ true);
         }
     }
 

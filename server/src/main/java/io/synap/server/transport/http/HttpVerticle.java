@@ -60,6 +60,7 @@ final class HttpVerticle extends VerticleBase {
         HttpCommandProvider services = setup.services();
         CommandExecutor commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), setup.commandMetrics(), timers, loop);
+        commands.access().allowInlineLogWrites();
         HttpRouteBinder routeBinder = services.routes(commands, setup.commandMetrics());
         HttpConnectionTracker connections = new HttpConnectionTracker(
                 services.connectionRegistry(),

@@ -53,6 +53,8 @@ public final class RespCommandContext {
     /** Whether the command receives queue or stream messages inside a transaction or script. */
     private boolean receivesMessages;
 
+    private boolean isPlainRead;
+
     /**
      * Whether the handler must be called again. Cleared by {@link #begin}, and overwritten by {@link #ensureLogSpaceOrPostpone} and
      * {@link #postponeIfSliceOver}.
@@ -103,6 +105,7 @@ public final class RespCommandContext {
         postponed = false;
         atomic = access().isInTransaction();
         receivesMessages = atomic && command.spec().isBlockingConsume();
+        isPlainRead = command.spec().isPlainRead();
         waiter = null;
         progress = atomic ? null : commandCaller.progress();
         keyMissed = false;
@@ -155,6 +158,11 @@ public final class RespCommandContext {
 
     public RespReplyEncoder reply() {
         return reply;
+    }
+
+    /** Whether the command only reads. */
+    public boolean isPlainRead() {
+        return isPlainRead;
     }
 
     public ShardAccessor access() {

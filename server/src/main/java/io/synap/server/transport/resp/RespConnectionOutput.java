@@ -139,8 +139,11 @@ final class RespConnectionOutput {
         if (output == null || pauseCount > 0) {
             return false;
         }
-        recordSent(output.drain(context, loop.node().syncedPosition()));
-        unflushed = true;
+        long bytes = output.drain(context, loop.node().committedPosition());
+        if (bytes > 0) {
+            recordSent(bytes);
+            unflushed = true;
+        }
         if (output.isEmpty()) {
             held = null;
         }

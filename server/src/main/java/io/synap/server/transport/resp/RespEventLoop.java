@@ -380,7 +380,7 @@ public final class RespEventLoop {
         } else if (batchCommandCount > 1) {
             span.markBatch(batchCommandCount);
         }
-        if (batchSyncPosition > node().syncedPosition()) {
+        if (batchSyncPosition > node().committedPosition()) {
             span.beginSyncWait();
             syncBarrier.await(batchSyncPosition, span::endSyncWait);
         }

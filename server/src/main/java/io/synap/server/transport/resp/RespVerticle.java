@@ -62,6 +62,7 @@ final class RespVerticle extends AbstractVerticle {
         RespLeaderForwarder leaderForwarder = new RespLeaderForwarder(shared.node(), vertx, context, peerTls);
         ShardAccessor access = shared.node().newAccessor();
         access.bindToEventLoop(eventLoop);
+        access.allowInlineLogWrites();
         RespEventLoop respLoop =
                 new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, leaderForwarder);
         loop = respLoop;

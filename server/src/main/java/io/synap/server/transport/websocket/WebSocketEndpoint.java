@@ -301,9 +301,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return loop.commands();
     }
 
-    /** The log position up to which replies may be sent. */
-    long syncedPosition() {
-        return loop.node().syncedPosition();
+    /** Whether output that waits for this position may be sent. */
+    boolean hasReached(long awaitedPosition) {
+        return loop.node().hasReached(awaitedPosition);
     }
 
     /** Whether this server has stepped down as leader, so that the log will not be synced any further. */

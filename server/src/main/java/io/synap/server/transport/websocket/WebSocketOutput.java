@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.node.AwaitedPositions;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
@@ -343,7 +344,7 @@ final class WebSocketOutput {
 
     /** Holds the output of this iteration until the log is synced up to this position. */
     void requireSync(long position) {
-        syncPosition = Math.max(syncPosition, position);
+        syncPosition = AwaitedPositions.both(syncPosition, position);
     }
 
     /** Ends an iteration: sends its output at once, or when the log is synced. */
@@ -353,7 +354,7 @@ final class WebSocketOutput {
         ByteBuf buffer = batch;
         if (buffer != null) {
             ByteBuf frames = takeBatch(buffer);
-            if (parts == null && position <= endpoint.syncedPosition()) {
+            if (parts == null && endpoint.hasReached(position)) {
                 writeToChannel(frames);
             } else {
                 enqueuePart(new Part(frames, null));
@@ -381,7 +382,7 @@ final class WebSocketOutput {
             part.position = position;
             assigned = true;
         }
-        if (assigned && position > endpoint.syncedPosition()) {
+        if (assigned && !endpoint.hasReached(position)) {
             endpoint.commands().syncBarrier().await(position, scheduleIteration);
         }
     }
@@ -389,7 +390,7 @@ final class WebSocketOutput {
     private void sendSyncedParts() {
         ArrayDeque<Part> queue = parts;
         Part head = queue == null ? null : queue.peek();
-        while (queue != null && head != null && head.position <= endpoint.syncedPosition()) {
+        while (queue != null && head != null && endpoint.hasReached(head.position)) {
             SubprotocolCodec.ChunkedReply large = head.large;
             if (large != null) {
                 if (!sendLargeReplyChunks(head, large)) {
@@ -488,7 +489,7 @@ final class WebSocketOutput {
     /** Whether output waits until the log is synced. */
     boolean awaitsLogSync() {
         Part head = parts == null ? null : parts.peek();
-        return head != null && head.position > endpoint.syncedPosition();
+        return head != null && !endpoint.hasReached(head.position);
     }
 
     /** Whether everything was written to the socket. */

@@ -13,7 +13,7 @@ import io.synap.protocol.oplog.KvOperation;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.OperationCodec;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.FsyncListener;
+import io.synap.replication.log.LogPositionListener;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.log.WriteAheadLog;
@@ -44,7 +44,6 @@ final class ReadFenceTest {
     private final DataNode node = new DataNode(
             engine,
             log,
-            true,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
@@ -164,14 +163,14 @@ final class ReadFenceTest {
     private final class ManualCommitLog implements WriteAheadLog {
         long appended;
         long barrier;
-        private final List<FsyncListener> listeners = new ArrayList<>();
+        private final List<LogPositionListener> listeners = new ArrayList<>();
         private long committed;
         private ShardSequenceVector sequences = ShardSequenceVector.ZERO;
 
         void commit() {
             committed = appended;
             sequences = ShardSequenceVector.applied(engine);
-            listeners.forEach(each -> each.synced(committed));
+            listeners.forEach(each -> each.reached(committed));
         }
 
         @Override
@@ -236,7 +235,7 @@ final class ReadFenceTest {
         }
 
         @Override
-        public void onSynced(FsyncListener listener) {
+        public void onSynced(LogPositionListener listener) {
             listeners.add(listener);
         }
     }

@@ -187,7 +187,7 @@ final class RoutingTableTest {
     private static DataNode newNode(Role role) {
         StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1024));
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-        DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+        DataNode node = new DataNode(engine, null, budget, Clock.systemUTC(), new SplittableRandom(1));
         if (role == Role.SINGLE) {
             return node;
         }

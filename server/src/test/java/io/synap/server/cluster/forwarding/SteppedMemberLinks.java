@@ -93,7 +93,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
     public DataNode add() {
         StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20));
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
-        DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+        DataNode node = new DataNode(engine, null, budget, Clock.systemUTC(), new SplittableRandom(1));
         node.setLeaderTracker(new LeaderTracker("n" + nodes.size(), new SecureRandom(), System::nanoTime));
         node.changeRole(ReplicationRole.REPLICA);
         leadership(node).links().start(() -> new MemberLinks.Client() {

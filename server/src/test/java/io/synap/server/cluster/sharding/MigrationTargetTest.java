@@ -74,7 +74,6 @@ final class MigrationTargetTest {
         node = new DataNode(
                 engine,
                 withCapacity(persistence.log()),
-                true,
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 NodeClock.of(Clock.systemUTC()),
                 new SplittableRandom(1),

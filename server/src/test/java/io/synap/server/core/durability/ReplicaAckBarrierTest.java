@@ -22,7 +22,7 @@ final class ReplicaAckBarrierTest {
     void numberOfWritesWaitingForReplicaAcksIsLimited() {
         try (StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20))) {
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 1 << 30, EvictionPolicy.NOEVICTION);
-            DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+            DataNode node = new DataNode(engine, null, budget, Clock.systemUTC(), new SplittableRandom(1));
             ReplicaAckBarrier ackBarrier = new ReplicaAckBarrier(node, Runnable::run);
             List<ReplicaAckBarrier.Waiter> waiters = new ArrayList<>();
             for (int i = 0; i < ReplicaAckBarrier.WAITERS_MAX; i++) {

@@ -99,7 +99,7 @@ final class StorageMetricsTest {
             try {
                 DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
                 DataNode node = new DataNode(
-                        engine, nodePersistence.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
+                        engine, nodePersistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
 
                 OperationBatch batch = new OperationBatch();
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));

@@ -30,7 +30,7 @@ final class KeySamplingTest {
 
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
     private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-    private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+    private final DataNode node = new DataNode(engine, null, budget, Clock.systemUTC(), new SplittableRandom(1));
     private final ShardAccessor access = node.newAccessor();
     private final KeyEvictor evictor = new KeyEvictor(node, new SplittableRandom(1), new LongAdder());
     private final OperationBatch batch = new OperationBatch();

@@ -50,7 +50,7 @@ final class NodeRoleStateTest {
     }
 
     private DataNode node() {
-        return new DataNode(engine, null, false, budget(0), clock, new SplittableRandom(1));
+        return new DataNode(engine, null, budget(0), clock, new SplittableRandom(1));
     }
 
     private DataMemoryBudget budget(long bytesMax) {
@@ -142,7 +142,7 @@ final class NodeRoleStateTest {
                     return clock.instant();
                 })
                 .withZone(ZoneOffset.UTC);
-        DataNode replica = new DataNode(engine, null, false, budget(0), counted, new SplittableRandom(1));
+        DataNode replica = new DataNode(engine, null, budget(0), counted, new SplittableRandom(1));
         replica.changeRole(ReplicationRole.REPLICA);
         clock.advance(Duration.ofSeconds(2));
         try (ExpirySweeper expiry = new ExpirySweeper(replica, 1, 10)) {
@@ -163,7 +163,7 @@ final class NodeRoleStateTest {
     @Test
     void replicaOverItsMemoryLimitRejectsWritesWithoutEvictingKeys() {
         write(node().newAccessor(), set("key", 1000));
-        DataNode replica = new DataNode(engine, null, false, budget(1), clock, new SplittableRandom(1));
+        DataNode replica = new DataNode(engine, null, budget(1), clock, new SplittableRandom(1));
         replica.changeRole(ReplicationRole.REPLICA);
         ShardAccessor access = replica.newAccessor();
         assertThatThrownBy(() -> write(access, set("other", 1000))).isInstanceOf(SynapException.class);

@@ -56,7 +56,7 @@ final class SystemRecordServiceTest {
                     NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
             DataNode node =
-                    new DataNode(engine, persistence.log(), true, budget, Clock.systemUTC(), new SplittableRandom(1));
+                    new DataNode(engine, persistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
             return new Server(engine, persistence, node);
         }
 

@@ -54,7 +54,7 @@ final class WalSpaceGuardTest {
 
     private static DataNode node(StorageEngine engine, NodePersistence persistence) {
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-        return new DataNode(engine, persistence.log(), true, budget, Clock.systemUTC(), new SplittableRandom(1));
+        return new DataNode(engine, persistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
     }
 
     /** Large records may fill the memory outside the ring buffer; small records do not use that memory. */
@@ -98,7 +98,7 @@ final class WalSpaceGuardTest {
                             : method.invoke(persistence.log(), arguments));
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
             LateAttemptGuard guard = new DataNode(
-                            engine, full, true, budget, Clock.systemUTC(), new SplittableRandom(1))
+                            engine, full, budget, Clock.systemUTC(), new SplittableRandom(1))
                     .newAccessor()
                     .lateAttempts();
             IdempotencySequencer session = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
@@ -120,7 +120,7 @@ final class WalSpaceGuardTest {
                             method.getName().equals("failed") ? true : method.invoke(persistence.log(), arguments));
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
             ShardAccessor access = new DataNode(
-                            engine, failed, true, budget, Clock.systemUTC(), new SplittableRandom(1))
+                            engine, failed, budget, Clock.systemUTC(), new SplittableRandom(1))
                     .newAccessor();
             CompletableFuture<Long> retryNanos = new CompletableFuture<>();
             Runnable retry = () -> retryNanos.complete(System.nanoTime());

@@ -49,7 +49,7 @@ final class WriteAdmissionControlTest {
 
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, VALUE_BYTES_MAX));
     private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-    private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+    private final DataNode node = new DataNode(engine, null, budget, Clock.systemUTC(), new SplittableRandom(1));
     private final ShardAccessor access = node.newAccessor();
 
     @AfterEach

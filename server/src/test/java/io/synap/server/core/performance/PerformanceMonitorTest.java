@@ -30,7 +30,6 @@ class PerformanceMonitorTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));

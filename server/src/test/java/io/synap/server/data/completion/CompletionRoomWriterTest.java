@@ -44,7 +44,6 @@ final class CompletionRoomWriterTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             clock,
             new SplittableRandom(1));

@@ -52,7 +52,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
         kept = NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
         node = new DataNode(
-                engine, kept.log(), fsync == FsyncPolicy.ALWAYS, budget, Clock.systemUTC(), new SplittableRandom(1));
+                engine, kept.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
         feed = new ChangeFeed(node, kept, limits);
         access = node.newAccessor();
         kvService = new KvService(access);

@@ -30,7 +30,6 @@ final class CommittedChangeFeedTest {
     private final DataNode node = new DataNode(
             engine,
             majority.log(),
-            true,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));

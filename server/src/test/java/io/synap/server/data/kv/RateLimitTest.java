@@ -35,7 +35,6 @@ final class RateLimitTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC),
             new SplittableRandom(1));

@@ -60,7 +60,6 @@ final class QueueServiceTest {
         DataNode node = new DataNode(
                 engine,
                 null,
-                false,
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 Clock.fixed(Instant.ofEpochMilli(NOW), ZoneOffset.UTC),
                 new SplittableRandom(1));

@@ -61,7 +61,6 @@ final class QueueSubscriptionTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));

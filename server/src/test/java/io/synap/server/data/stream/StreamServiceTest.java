@@ -52,7 +52,6 @@ final class StreamServiceTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             budget,
             Clock.fixed(Instant.ofEpochMilli(5_000), ZoneOffset.UTC),
             new SplittableRandom(1));

@@ -1,18 +1,23 @@
 package io.synap.server.lifecycle.durability;
 
 import io.synap.protocol.command.CommandSpec;
+import java.util.stream.Stream;
 
 /** The reason why a reply promises that its writes are on disk. */
 enum Promise {
-    /** The server has {@code persistence.fsync: always}. */
+    /** The server has the default fsync policy. */
     POLICY,
     /** The request has {@code durability=fsync}, or WAITAOF follows it. */
     REQUEST,
     /** An extension's command waits for the disk under every policy. Only the progress of a job does not. */
     EXTENSION;
 
-    String fsyncSetting() {
-        return "persistence.fsync=" + (this == POLICY ? "always" : "os");
+    /** Returns the settings, together with an fsync policy under which only this promise makes a reply wait. */
+    String[] withPolicy(String... settings) {
+        return this == POLICY
+                ? settings
+                : Stream.concat(Stream.of(settings), Stream.of("persistence.fsync=os"))
+                        .toArray(String[]::new);
     }
 
     /** To save time, most of the extensions' commands are tested only for their own promise, which is the strongest. */

@@ -15,7 +15,6 @@ import io.synap.server.testkit.TestHttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -141,7 +140,7 @@ final class ServerPowerCutTest {
     void restartedServerHasWhatWasAcknowledged(String write, String read, String expected) throws Exception {
         try (TestHttpClient http = new TestHttpClient();
                 PowerCutServer first =
-                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
+                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "POST /api/v1/projects {\"id\":\"till\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/kv/unsynced draft");
@@ -164,7 +163,7 @@ final class ServerPowerCutTest {
         String start = "POST /api/v1/jobs/mail/run {\"key\":\"welcome\",\"payload\":\"" + "x".repeat(2000) + "\"}";
         try (TestHttpClient http = new TestHttpClient();
                 PowerCutServer first =
-                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
+                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/queues/%7Blogs%7D:jobs:mail {\"max_bytes\":1000}");
             List<SimulatedFileStore> powerCuts = first.powerCutsDuring(() ->
@@ -182,7 +181,7 @@ final class ServerPowerCutTest {
     void writeWithoutAPromiseIsFoundToBeLost() throws Exception {
         try (TestHttpClient http = new TestHttpClient();
                 PowerCutServer server =
-                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.fsyncSetting())) {
+                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
             var _ = server.send(
                     CommandCatalogue.get("kv.set"),
                     "a plain write",
@@ -219,9 +218,7 @@ final class ServerPowerCutTest {
 
     private PowerCutServer run(Promise promise, Duration fsyncLatency, Scenario scenario, String... settings)
             throws Exception {
-        String[] all = Arrays.copyOf(settings, settings.length + 1);
-        all[settings.length] = promise.fsyncSetting();
-        try (PowerCutServer server = PowerCutServer.start(folder, fsyncLatency, all)) {
+        try (PowerCutServer server = PowerCutServer.start(folder, fsyncLatency, promise.withPolicy(settings))) {
             scenario.run(new SampleSender(server, promise));
             return server;
         }

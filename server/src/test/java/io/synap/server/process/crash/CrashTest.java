@@ -12,90 +12,100 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends SIGKILL at random moments under load. Acknowledged writes survive, and no unwritten data appears.
- * -Dsynap.kills=N sets the number of kills.
+ * Sends SIGKILL at random moments while keys, queues and rooms are in use. Under every fsync policy, an acknowledged
+ * write is never lost, and an acked message is never redelivered. Leases, dead letters and pending entries are recovered
+ * unchanged. -Dsynap.kills=N sets the number of kills.
  */
 class CrashTest {
-    private static final int CONNECTIONS = 4;
+    private static final int ROUNDS = Integer.getInteger("synap.kills", TestEffort.of(2, 3));
+    private static final int LOAD_MILLIS_MAX = 400;
 
     @TempDir
     Path folder;
 
     @Test
-    void everyAcknowledgedWriteSurvivesKillWithFsyncAlways() throws Exception {
-        killRepeatedly(Integer.getInteger("synap.kills", TestEffort.of(2, 3)), "always", 250, 0);
+    void everyAcknowledgedWriteSurvivesKillsWithFsyncAlways() throws Exception {
+        killRepeatedly("always");
     }
 
-    @Test
     @Tag("ci")
-    void killLosesAtMostTwoSecondsOfWritesWithFsyncEverysec() throws Exception {
-        killRepeatedly(Integer.getInteger("synap.kills", 2), "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
+    @ParameterizedTest
+    @ValueSource(strings = {"everysec", "os"})
+    void everyAcknowledgedWriteSurvivesKillsBeforeItsFsync(String fsync) throws Exception {
+        killRepeatedly(fsync);
     }
 
-    private void killRepeatedly(int rounds, String fsync, int loadMillisMax, long lossNanosMax) throws Exception {
+    private void killRepeatedly(String fsync) throws Exception {
         long seed = TestSeed.get();
         Random random = new Random(seed);
-        Path data = folder.resolve(fsync);
         String[] settings = {
             "persistence.fsync=" + fsync,
             // small, so that rotation, snapshots and trimming happen under the load as well
             "persistence.segment_bytes=1mb",
-            "persistence.snapshot.log_bytes=2mb"
+            "persistence.snapshot.log_bytes=1mb"
         };
+        List<CrashWorkload> load = List.of();
         long acknowledged = 0;
-        List<KeyCrashWorkload> writers = List.of();
-        long durableBefore = 0;
-        for (int round = 0; round <= rounds; round++) {
-            try (ServerProcess server = ServerProcess.start(data, settings)) {
-                List<String> wrong = new ArrayList<>();
-                try (RespClient reader = new RespClient(server.respPort())) {
-                    for (KeyCrashWorkload writer : writers) {
-                        wrong.addAll(writer.verify(reader, durableBefore));
-                    }
-                }
-                assertThat(wrong).as("after kill %d, seed %d", round, seed).isEmpty();
-                if (round == rounds) {
+        for (int round = 0; round <= ROUNDS; round++) {
+            try (ServerProcess server = ServerProcess.start(folder.resolve("data"), settings)) {
+                verify(server, load, round, seed);
+                if (round == ROUNDS) {
                     break;
                 }
-                writers = newWriters(server, round, seed);
-                List<Thread> threads =
-                        writers.stream().map(Thread::startVirtualThread).toList();
-                awaitSomeAcknowledged(writers);
-                // The first load lasts longer than what may be missing, so that some writes must be there.
-                long loadMillisMin = round == 0 ? TimeUnit.NANOSECONDS.toMillis(lossNanosMax) : 0;
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1 + random.nextLong(loadMillisMin, loadMillisMax)));
-                long killed = System.nanoTime();
+                load = newLoad(server, round, seed);
+                AtomicReference<Throwable> failure = new AtomicReference<>();
+                List<Thread> threads = load.stream()
+                        .map(each -> Thread.ofVirtual()
+                                .uncaughtExceptionHandler((thread, thrown) -> failure.set(thrown))
+                                .start(each))
+                        .toList();
+                awaitSomeAcknowledged(load);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1 + random.nextInt(LOAD_MILLIS_MAX)));
                 server.kill();
                 for (Thread thread : threads) {
                     thread.join();
                 }
-                durableBefore = lossNanosMax == 0 ? System.nanoTime() : killed - lossNanosMax;
-                acknowledged += writers.stream()
-                        .mapToLong(KeyCrashWorkload::acknowledged)
-                        .sum();
+                assertThat(failure.get()).as("round %d, seed %d", round, seed).isNull();
+                acknowledged +=
+                        load.stream().mapToLong(CrashWorkload::acknowledged).sum();
             }
         }
-        assertThat(acknowledged).isGreaterThan(rounds * 10L);
+        assertThat(acknowledged).isGreaterThan(ROUNDS * 10L);
         System.err.println("CrashTest " + fsync + ": " + acknowledged + " acknowledged writes");
     }
 
-    private static List<KeyCrashWorkload> newWriters(ServerProcess server, int round, long seed) throws Exception {
-        List<KeyCrashWorkload> writers = new ArrayList<>();
-        for (int i = 0; i < CONNECTIONS; i++) {
-            writers.add(new KeyCrashWorkload(
-                    new RespClient(server.respPort()), "writer" + i + ":", seed + round * 100L + i));
+    private static void verify(ServerProcess server, List<CrashWorkload> load, int round, long seed) throws Exception {
+        List<String> wrong = new ArrayList<>();
+        try (RespClient reader = new RespClient(server.respPort())) {
+            for (CrashWorkload each : load) {
+                wrong.addAll(each.verify(reader));
+            }
         }
-        return writers;
+        assertThat(wrong).as("after kill %d, seed %d", round, seed).isEmpty();
+    }
+
+    private static List<CrashWorkload> newLoad(ServerProcess server, int round, long seed) throws Exception {
+        List<CrashWorkload> load = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            long own = seed + round * 100L + i;
+            load.add(new KeyCrashWorkload(new RespClient(server.respPort()), "writer" + i + ":", own));
+            load.add(new QueueCrashWorkload(new RespClient(server.respPort()), "jobs" + i, own));
+            load.add(new RoomCrashWorkload(new RespClient(server.respPort()), "room" + i, own));
+        }
+        return load;
     }
 
     /** A kill before anything was acknowledged would prove nothing. */
-    private static void awaitSomeAcknowledged(List<KeyCrashWorkload> writers) {
-        Eventually.until(() -> writers.stream().allMatch(each -> each.acknowledged() > 0));
+    private static void awaitSomeAcknowledged(List<CrashWorkload> load) {
+        Eventually.until(() -> load.stream().allMatch(each -> each.acknowledged() > 0));
     }
 }

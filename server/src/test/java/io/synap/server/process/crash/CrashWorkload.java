@@ -9,6 +9,6 @@ interface CrashWorkload extends Runnable {
     /** How much was acknowledged so far; from any thread. */
     long acknowledged();
 
-    /** Compares with what is there now, and clears it away; what is wrong, empty when all is well. */
+    /** Compares with what is there now, and returns the differences. */
     List<String> verify(RespClient reader) throws IOException;
 }

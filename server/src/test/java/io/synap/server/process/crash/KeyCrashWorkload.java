@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One connection that writes until the server is gone, and knows for each key every state it may be in:
- * the states it was sent to, and how many of them were acknowledged, when. Confined to the thread that
+ * the states it was sent to, and how many of them were acknowledged. Confined to the thread that
  * runs it; checked after that thread has ended.
  */
-final class KeyCrashWorkload implements Runnable {
+final class KeyCrashWorkload implements CrashWorkload {
     private static final int KEYS = 300;
     private static final int IN_FLIGHT_MAX = 16;
 
     /** The states of one key in the order in which they were asked for; the first was found there. */
     private static final class History {
         final List<@Nullable String> states = new ArrayList<>();
-        final List<Long> acknowledgedNanos = new ArrayList<>();
+        int acknowledged;
 
         History(@Nullable String found) {
             states.add(found);
@@ -53,7 +53,8 @@ final class KeyCrashWorkload implements Runnable {
         }
     }
 
-    long acknowledged() {
+    @Override
+    public long acknowledged() {
         return acknowledged.get();
     }
 
@@ -110,27 +111,17 @@ final class KeyCrashWorkload implements Runnable {
         if (reply instanceof RespClient.ErrorReply error) {
             throw new IllegalStateException("a write was refused: " + error.message());
         }
-        history(inFlight.remove()).acknowledgedNanos.add(System.nanoTime());
+        history(inFlight.remove()).acknowledged++;
         acknowledged.incrementAndGet();
     }
 
-    /**
-     * Compares with what is there now.
-     *
-     * @param durableBeforeNanos what was acknowledged before this moment must be there
-     * @return what is wrong, empty when all is well
-     */
-    List<String> verify(RespClient reader, long durableBeforeNanos) throws IOException {
+    @Override
+    public List<String> verify(RespClient reader) throws IOException {
         List<String> wrong = new ArrayList<>();
         for (Map.Entry<String, History> entry : histories.entrySet()) {
             History history = entry.getValue();
-            int promised = 0;
-            while (promised < history.acknowledgedNanos.size()
-                    && history.acknowledgedNanos.get(promised) - durableBeforeNanos < 0) {
-                promised++;
-            }
             String found = (String) reader.call("GET", entry.getKey());
-            List<@Nullable String> allowed = history.states.subList(promised, history.states.size());
+            List<@Nullable String> allowed = history.states.subList(history.acknowledged, history.states.size());
             if (!allowed.contains(found)) {
                 wrong.add(entry.getKey() + " is " + found + ", allowed " + allowed + ", history " + history.states);
             }

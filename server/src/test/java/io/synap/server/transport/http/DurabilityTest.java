@@ -58,6 +58,31 @@ final class DurabilityTest {
     }
 
     @Test
+    void requestWithFsyncDurabilityDelaysOnlyTheRepliesOfItsOwnConnection() throws Exception {
+        PausableFsyncFiles syncs = new PausableFsyncFiles();
+        StorageEngine engine = HttpServerFixture.newEngine();
+        WalOptions log = new WalOptions(FsyncPolicy.OS, 16 << 20, 64 << 10, 12, 64 << 20, 4 << 20, 1000);
+        PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
+        NodePersistence kept =
+                NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, false);
+                RawWebSocketClient durable = RawWebSocketClient.open(server, "/ws")) {
+            syncs.hold();
+            try {
+                durable.text("{'command':'kv.set','request_id':'1','durability':'fsync','payload':{'key':'a','value':'v'}}".replace('\'', '"'));
+                Eventually.until(() -> kept.log().written() > 0);
+                durable.command("kv.set", "{'key':'b','value':'v'}");
+                assertThat(server.send("PUT /api/v1/kv/c", "v").statusCode()).isEqualTo(201);
+            } finally {
+                syncs.release();
+            }
+            assertThat(durable.readText()).contains("'request_id':'1'");
+            assertThat(kept.log().synced()).isPositive();
+            assertThat(durable.readText()).contains("'request_id':'kv.set'");
+        }
+    }
+
+    @Test
     void fsyncAlwaysSyncsEveryWriteBeforeTheResponse() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.ALWAYS, engine);

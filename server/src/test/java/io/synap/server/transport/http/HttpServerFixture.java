@@ -259,7 +259,6 @@ final class HttpServerFixture implements AutoCloseable {
         node = new DataNode(
                 engine,
                 majority == null ? own : majority.log(),
-                gated || majority != null,
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));

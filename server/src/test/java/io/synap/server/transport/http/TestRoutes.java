@@ -71,7 +71,6 @@ public final class TestRoutes {
         return new DataNode(
                 engine,
                 null,
-                false,
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));

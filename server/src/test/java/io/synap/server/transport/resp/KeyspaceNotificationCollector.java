@@ -24,8 +24,8 @@ public final class KeyspaceNotificationCollector implements KeyspaceNotification
     private final KeyspaceNotificationPublisher notifier;
 
     public KeyspaceNotificationCollector(DataNode node) {
-        notifier = new KeyspaceNotificationPublisher(node.notifications(), loop, node::syncedPosition, this);
-        node.onSynced(position -> notifier.wake());
+        notifier = new KeyspaceNotificationPublisher(node.notifications(), loop, node::committedPosition, this);
+        node.onCommitted(position -> notifier.wake());
     }
 
     @Override

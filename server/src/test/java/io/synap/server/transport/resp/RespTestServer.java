@@ -94,7 +94,6 @@ public final class RespTestServer implements AutoCloseable {
         node = new DataNode(
                 engine,
                 log,
-                log != null,
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 clock,
                 new SplittableRandom(1),

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.durability.ReplicaAckBarrier;
+import io.synap.server.core.node.AwaitedPositions;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -46,9 +47,6 @@ final class RespWaitCommands {
         if (local == 1 && !isPersistent()) {
             throw RespCommandContext.error("WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
-        if (local == 1) {
-            var _ = call.access().requestSyncOfLastWrite();
-        }
         new Wait(call, local == 1, requiredReplicas, /* onDisk= */ true).begin(call, timeout);
     }
 
@@ -80,6 +78,10 @@ final class RespWaitCommands {
         }
 
         void begin(RespCommandContext call, long timeoutMillis) {
+            if (!isLocalSyncSatisfied()) {
+                // The fsync overlaps the wait for replicas.
+                node.requestSync();
+            }
             if ((isLocalSyncSatisfied() && isReplicated()) || call.isAtomic()) {
                 writeReply(call.reply());
                 return;
@@ -118,7 +120,7 @@ final class RespWaitCommands {
                 suspension.onEnd(
                         ackBarrier().await(position, requiredReplicas, onDisk, () -> proceed(suspension))::cancel);
             } else if (!isLocalSyncSatisfied()) {
-                connection.loop().whenSynced(position, () -> proceed(suspension));
+                connection.loop().whenSynced(AwaitedPositions.synced(position), () -> proceed(suspension));
             } else {
                 suspension.complete(0, this::writeReply);
             }

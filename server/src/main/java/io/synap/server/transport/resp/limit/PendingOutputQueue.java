@@ -68,14 +68,14 @@ public final class PendingOutputQueue {
     }
 
     /** Writes output that may be sent, up to the capacity of the channel, and returns its size; the caller flushes. */
-    public long drain(ChannelHandlerContext context, long syncedPosition) {
+    public long drain(ChannelHandlerContext context, long committedPosition) {
         writtenBytes = 0;
         PendingPart head = queue.peek();
         long remainingBytesMin = bytes - DRAIN_BYTES_MAX;
         // Buffered parts already occupy memory, so up to DRAIN_BYTES_MAX of them are written even to a full channel.
         // Other parts wait until it is writable.
         while (head != null
-                && head.position() <= syncedPosition
+                && head.position() <= committedPosition
                 && (context.channel().isWritable()
                         || (head.part() instanceof ReplyPart.Text && bytes > remainingBytesMin))) {
             ReplyPart part = head.part();

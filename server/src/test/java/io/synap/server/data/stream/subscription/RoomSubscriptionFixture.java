@@ -75,16 +75,15 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     private final NativeByteString value = new NativeByteString();
 
     RoomSubscriptionFixture() {
-        this(newEngine(), null, false);
+        this(newEngine(), null);
     }
 
-    RoomSubscriptionFixture(StorageEngine engine, @Nullable NodePersistence kept, boolean gated) {
+    RoomSubscriptionFixture(StorageEngine engine, @Nullable NodePersistence kept) {
         this.engine = engine;
         this.kept = kept;
         node = new DataNode(
                 engine,
                 kept == null ? null : kept.log(),
-                gated,
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));

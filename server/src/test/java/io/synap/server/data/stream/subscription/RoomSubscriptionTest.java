@@ -302,7 +302,7 @@ final class RoomSubscriptionTest {
         String old;
         StorageEngine engine = RoomSubscriptionFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.OS, engine);
-        try (RoomSubscriptionFixture before = new RoomSubscriptionFixture(engine, kept, false)) {
+        try (RoomSubscriptionFixture before = new RoomSubscriptionFixture(engine, kept)) {
             before.append("r", 10, null);
             before.trim("r", 4);
             old = before.subscribe("{'room':'r','from':'first'}", 1).cursor().replaceFirst("-4$", "-2");
@@ -314,7 +314,7 @@ final class RoomSubscriptionTest {
             before.append("r", 2, null);
         }
         StorageEngine next = RoomSubscriptionFixture.newEngine();
-        try (RoomSubscriptionFixture after = new RoomSubscriptionFixture(next, open(FsyncPolicy.OS, next), false)) {
+        try (RoomSubscriptionFixture after = new RoomSubscriptionFixture(next, open(FsyncPolicy.OS, next))) {
             Subscriber again = after.subscribe("{'room':'r','cursor':'" + cursor + "'}", MUCH);
             assertThat(again.told.get("recovered").asBoolean()).isTrue();
             after.append("r", 1, null);
@@ -332,7 +332,7 @@ final class RoomSubscriptionTest {
     void withFsyncAlwaysEventsAreSentOnlyAfterFsync() throws Exception {
         StorageEngine engine = RoomSubscriptionFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.ALWAYS, engine);
-        try (RoomSubscriptionFixture gated = new RoomSubscriptionFixture(engine, kept, true)) {
+        try (RoomSubscriptionFixture gated = new RoomSubscriptionFixture(engine, kept)) {
             gated.create("r", 0, false);
             Subscriber subscriber = gated.subscribe("{'room':'r'}", MUCH);
             long before = kept.log().appended();

@@ -35,7 +35,6 @@ final class ShardRedirectCheckTest {
     private final DataNode node = new DataNode(
             engine,
             null,
-            false,
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
