@@ -11,6 +11,8 @@ import io.synap.bench.server.SynapHome;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.CpuPinning;
+import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.FsyncDelay;
 import io.synap.bench.system.MachineInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -53,6 +55,13 @@ final class BenchmarkOptions {
     private Path workFolder;
 
     @Option(
+            names = "--fsync-delay",
+            paramLabel = "MS",
+            description = "Simulate a slower disk: add this time to each fsync and fdatasync of Synap and its peers,"
+                    + " except those written in Go (etcd, NATS). Needs the C compiler cc.")
+    private int fsyncDelayMillis;
+
+    @Option(
             names = "--home",
             paramLabel = "FOLDER",
             description = "The checkout or unpacked package to measure (default: this checkout).")
@@ -89,9 +98,18 @@ final class BenchmarkOptions {
 
     /** Creates the registry of a run's child processes and temporary folders. The caller must close it. */
     ChildProcessRegistry openProcessRegistry() throws IOException, InterruptedException {
+        if (fsyncDelayMillis < 0) {
+            throw new ParameterException(spec.commandLine(), "--fsync-delay must be at least 0");
+        }
+        if (fsyncDelayMillis > 0 && !ExecutableFinder.isInstalled(FsyncDelay.COMPILER)) {
+            throw new ParameterException(spec.commandLine(), "--fsync-delay needs " + FsyncDelay.COMPILER);
+        }
         outputs.prepare();
         ChildProcessRegistry children = new ChildProcessRegistry(workFolder, pinning()).withShutdownHook();
         pinning().pinThisProcess(children);
+        if (fsyncDelayMillis > 0) {
+            FsyncDelay.install(children, fsyncDelayMillis);
+        }
         return children;
     }
 

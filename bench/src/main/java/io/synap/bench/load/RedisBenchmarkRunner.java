@@ -1,5 +1,6 @@
 package io.synap.bench.load;
 
+import io.synap.bench.system.ChildProcess;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
@@ -34,6 +35,11 @@ public record RedisBenchmarkRunner(ChildProcessRegistry children, int clients, L
         List<String> output = children.startGenerator(new ProcessBuilder(command(port, operation, pipeline, count)))
                 .awaitSuccess(PROGRAM, TIMEOUT);
         return parseRate(output, operation);
+    }
+
+    /** Starts a load without pipelining that runs until the caller stops it. */
+    public ChildProcess startBackgroundLoad(int port, String operation) throws IOException {
+        return children.startGenerator(new ProcessBuilder(command(port, operation, 1, Integer.MAX_VALUE)));
     }
 
     /** As {@link #run}, and also measures the server's CPU time. The client's CPU time is not measured. */

@@ -13,6 +13,8 @@ public enum BenchmarkSuite {
           in its favour. What is said of Redis here also applies to Valkey.
         - **p64**, **p16** and **p1** name the pipeline depth, and have no persistence. In **aof** all servers fsync each
           second, in **always** before each reply.
+        - **clients-always** and **clients-everysec** have these two policies with 1, 50 and 500 clients. Their GETs run while five more
+          clients SET random keys of the same key space, and the CPU time per GET includes those SETs.
         - Redis runs with `--save ''`, so that it takes no snapshots, and with `--appendonly` as the row says.
         - **memory**: `VmRSS` without persistence, after the same number of SETs. Heap and pauses are from the JVM's
           unified log. Pauses are those during the mixed load: 80 % GET, 20 % SET, eight connections, pipeline 16, as
@@ -194,7 +196,7 @@ public enum BenchmarkSuite {
           recorded key and another one take turns on one server.
         """),
     LOGS("Benchmarks: logs", """
-        - Each row starts a server with default settings and persistence, and uses only its public API. The client shares
+        - Each row starts a server with default settings except for `everysec`, and uses only its public API. The client shares
           the machine. A time is the median of the requests that one client sends
           in 150 ms, after a round that is not counted.
         - The lines are generated from a seed: 14 kinds of messages of seven services, with random numbers, addresses and
@@ -218,7 +220,7 @@ public enum BenchmarkSuite {
         - **idle**: empty servers with persistence and without requests, from 16 seconds after their start.
         """),
     WEBSOCKET("Benchmarks: WebSockets", """
-        - The server runs on the same machine as the generator, with default settings except for ports and, for many
+        - The server runs on the same machine as the generator, with default settings except for ports, `everysec` and, for many
           connections, `http.connections_max`.
         - **The load generator** is one thread in the benchmark's process. It reads all WebSockets,
           answers pings, and searches the bytes of a frame instead of parsing JSON. It sleeps 0.5 ms between turns, so
@@ -250,7 +252,7 @@ public enum BenchmarkSuite {
           generator that does not pause.
         """),
     CLIENT("Benchmarks: the Java client", """
-        - One Synap server with default settings except for ports (fsync each second) runs on the same machine as the
+        - One Synap server with default settings except for ports and `everysec` runs on the same machine as the
           clients. Each library opens one connection to it in the benchmark's process: Synap's client a WebSocket,
           Lettuce the Redis protocol. The libraries are measured in turns.
         - **kv**: one thread calls `set` or `get` while at most 1,000 calls wait for their answers. The callback of each

@@ -8,6 +8,9 @@ import io.synap.bench.load.RedisBenchmarkRunner;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.ChildProcess;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 
 /**
  * Throughput and the server's CPU time per operation, measured with redis-benchmark. Each server gets the same time, not
@@ -31,8 +35,34 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
     /** The CPU usage, in percent of a core, at which the generator counts as the bottleneck. */
     private static final double GENERATOR_SATURATED_PERCENT = 90;
 
-    /** An operation at one pipeline depth. */
-    public record Work(String operation, int pipeline) {}
+    /** redis-benchmark times a run in whole milliseconds, so even a single client needs this many requests. */
+    private static final int REQUESTS_MIN = 500;
+
+    private static final String FSYNC_COUNT = "synap_log_fsync_total";
+
+    /**
+     * An operation at one pipeline depth.
+     *
+     * @param clients the number of connections; if empty, that of {@code --clients}
+     * @param writers the number of additional connections that SET the same keys meanwhile
+     */
+    public record Work(String operation, int pipeline, OptionalInt clients, int writers) {
+        public Work(String operation, int pipeline) {
+            this(operation, pipeline, OptionalInt.empty(), 0);
+        }
+
+        public Work withClients(int count) {
+            return new Work(operation, pipeline, OptionalInt.of(count), writers);
+        }
+
+        public Work withWriters(int count) {
+            return new Work(operation, pipeline, clients, count);
+        }
+
+        private int clientCount(BenchmarkEnvironment env) {
+            return clients.orElse(env.settings().clients());
+        }
+    }
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
@@ -54,9 +84,7 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
                 GeneratorCosts generator = generators.computeIfAbsent(work, _ -> new GeneratorCosts());
                 for (BenchServer server : env.inRoundOrder(round, servers)) {
                     long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
-                    RedisBenchmarkRun run = runSlice(env, server, work, count);
-                    run.recordSamples(env, server, id(work), title(work));
-                    generator.add(server.name(), 100 * run.generatorLoad());
+                    generator.add(server.name(), 100 * measureSlice(env, server, work, count).generatorLoad());
                 }
             }
         }
@@ -66,12 +94,36 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
         generators.forEach((work, generator) -> generatorNote(env, work, generator));
     }
 
+    private RedisBenchmarkRun measureSlice(BenchmarkEnvironment env, BenchServer server, Work work, long count)
+            throws IOException, InterruptedException {
+        boolean countsFsyncs = persistence == BenchPersistenceMode.ALWAYS
+                && work.operation().equals("SET")
+                && server.name().equals(SynapLauncher.NAME);
+        double fsyncsBefore = countsFsyncs ? server.metric(FSYNC_COUNT) : 0;
+        long commandsBefore = BenchmarkSanityChecks.commandsServed(server).orElse(0);
+        RedisBenchmarkRun run = runSlice(env, server, work, count);
+        run.recordSamples(env, server, id(work), title(work));
+        if (countsFsyncs) {
+            env.synapMetric(id(work) + ".writes-per-fsync", title(work), "writes/fsync")
+                    .higherIsBetter()
+                    .unguarded()
+                    .add(count / Math.max(1, server.metric(FSYNC_COUNT) - fsyncsBefore));
+        }
+        if (work.writers() > 0) {
+            long writes = BenchmarkSanityChecks.commandsServed(server).orElse(0) - commandsBefore - count;
+            env.versusRedis(id(work) + ".writes", title(work) + ": their SETs", "op/s")
+                    .unguarded()
+                    .add(server.name(), run.perSecond() * writes / count);
+        }
+        return run;
+    }
+
     /** Warms up the server, and returns the number of operations that it completes in one slice. */
     private static long warm(BenchmarkEnvironment env, BenchServer server, Work work, Duration warmUp)
             throws IOException, InterruptedException {
         double sliceSeconds = env.settings().steady().toMillis() / 1e3 / SLICES;
-        long batch = (long) env.settings().clients() * work.pipeline();
-        long count = FIRST_REQUESTS * batch;
+        long batch = (long) work.clientCount(env) * work.pipeline();
+        long count = Math.max(REQUESTS_MIN, FIRST_REQUESTS * batch);
         long end = System.nanoTime() + (env.settings().quick() ? 0 : warmUp.toNanos());
         for (int run = 0; run < 2 || System.nanoTime() - end < 0; run++) {
             // The first run is too short to tell the speed well, so the second one aims at half a slice.
@@ -85,9 +137,25 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
 
     private static RedisBenchmarkRun runSlice(BenchmarkEnvironment env, BenchServer server, Work work, long count)
             throws IOException, InterruptedException {
-        RedisBenchmarkRunner driver = env.redisBenchmark();
-        return RedisBenchmarkRun.measure(
-                server, count, requests -> driver.run(server.port(), work.operation(), work.pipeline(), requests));
+        return RedisBenchmarkRun.measure(server, count, requests -> runLoad(env, server.port(), work, requests));
+    }
+
+    private static double runLoad(BenchmarkEnvironment env, int port, Work work, long count)
+            throws IOException, InterruptedException {
+        RedisBenchmarkRunner driver = new RedisBenchmarkRunner(env.children(), work.clientCount(env));
+        if (work.writers() == 0) {
+            return driver.run(port, work.operation(), work.pipeline(), count);
+        }
+        ChildProcess writers = new RedisBenchmarkRunner(env.children(), work.writers()).startBackgroundLoad(port, "SET");
+        try {
+            double perSecond = driver.run(port, work.operation(), work.pipeline(), count);
+            if (!writers.isAlive()) {
+                throw new MeasurementException("the writers have failed: " + writers.lines());
+            }
+            return perSecond;
+        } finally {
+            writers.kill();
+        }
     }
 
     private void generatorNote(BenchmarkEnvironment env, Work work, GeneratorCosts generator) {
@@ -104,12 +172,15 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
 
     private String title(Work work) {
         return work.operation() + ", pipeline " + work.pipeline()
+                + (work.clients().isPresent() ? ", clients " + work.clients().getAsInt() : "")
+                + (work.writers() > 0 ? ", beside " + work.writers() + " writers" : "")
                 + (persistence == BenchPersistenceMode.NONE
                         ? ""
                         : ", " + persistence.name().toLowerCase(Locale.ROOT));
     }
 
     private String id(Work work) {
-        return name + "." + work.operation().toLowerCase(Locale.ROOT) + ".p" + work.pipeline();
+        return name + "." + work.operation().toLowerCase(Locale.ROOT) + ".p" + work.pipeline()
+                + (work.clients().isPresent() ? ".c" + work.clients().getAsInt() : "");
     }
 }

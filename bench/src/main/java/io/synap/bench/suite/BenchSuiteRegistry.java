@@ -333,6 +333,15 @@ public final class BenchSuiteRegistry {
         }
         throughput(plan, "aof", BenchPersistenceMode.EVERYSEC, new Work("SET", 16), new Work("SET", 64));
         throughput(plan, "always", BenchPersistenceMode.ALWAYS, new Work("SET", 1));
+        Work[] writeLoads = {
+            new Work("SET", 1).withClients(1),
+            new Work("SET", 1).withClients(50),
+            new Work("SET", 1).withClients(500),
+            new Work("SET", 16).withClients(50),
+            new Work("GET", 1).withClients(50).withWriters(5)
+        };
+        throughput(plan, "clients-always", BenchPersistenceMode.ALWAYS, writeLoads);
+        throughput(plan, "clients-everysec", BenchPersistenceMode.EVERYSEC, writeLoads);
         List<BenchmarkTarget<Store>> stores = synapAndRedisTargets(plan, new Store(Protocol.RESP, /* onHeap= */ false));
         plan.peer("memcached")
                 .ifPresent(targetAdder(stores, "memcached", new Store(Protocol.MEMCACHED, /* onHeap= */ false)));

@@ -26,6 +26,7 @@ public final class ChildProcessRegistry implements AutoCloseable {
     private final List<Path> folders = new ArrayList<>();
     private final CpuPinning pinning;
     private boolean closed;
+    private volatile @Nullable Path preloadedLibrary;
 
     public ChildProcessRegistry(Path workFolder) {
         this(workFolder, CpuPinning.NONE);
@@ -45,12 +46,20 @@ public final class ChildProcessRegistry implements AutoCloseable {
         return this;
     }
 
+    void preloadIntoServers(Path library) {
+        preloadedLibrary = library;
+    }
+
     /** Starts a process on the CPUs of the servers; its standard output and error are read as one stream. */
     public ChildProcess start(ProcessBuilder builder) throws IOException {
+        Path library = preloadedLibrary;
+        if (library != null) {
+            builder.environment().merge("LD_PRELOAD", library.toString(), (others, added) -> added + ":" + others);
+        }
         return startGenerator(builder.command(pinning.pinToServerCpus(builder.command())));
     }
 
-    /** As {@link #start}, on the CPUs of this process. */
+    /** As {@link #start}, on the CPUs of this process and without a preloaded library. */
     public ChildProcess startGenerator(ProcessBuilder builder) throws IOException {
         ChildProcess child;
         synchronized (this) {

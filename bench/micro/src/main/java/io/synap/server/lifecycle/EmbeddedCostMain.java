@@ -56,6 +56,7 @@ final class EmbeddedCostMain {
                         "resp.enabled=false",
                         "metrics.host=false",
                         "persistence.enabled=" + persistenceEnabled,
+                        "persistence.fsync=everysec",
                         "persistence.dir=" + folder.resolve("data"))));
         try {
             new EmbeddedCostMain((long) (seconds * 1e9), server).run();
