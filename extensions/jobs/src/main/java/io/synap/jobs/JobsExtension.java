@@ -4,7 +4,6 @@ import static io.synap.extension.storage.ExtensionStorageFlag.ACTIVATES;
 import static io.synap.extension.storage.ExtensionStorageFlag.BUILT_IN_QUEUE;
 import static io.synap.extension.storage.ExtensionStorageFlag.JOB_SHARE;
 import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
-import static io.synap.extension.storage.ExtensionStorageFlag.SECRET;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
@@ -36,7 +35,7 @@ public final class JobsExtension implements Extension {
     @Override
     public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         Map<String, Set<ExtensionStorageFlag>> names = new HashMap<>();
-        names.put("jobs", Set.of(ACTIVATES, SECRET, JOB_SHARE, RESULTS));
+        names.put("jobs", Set.of(ACTIVATES, JOB_SHARE, RESULTS));
         for (BuiltInJobType type : BuiltInJobType.values()) {
             names.put("jobs:".concat(type.name()), Set.of(BUILT_IN_QUEUE));
         }

@@ -4,7 +4,6 @@ import static io.synap.extension.storage.ExtensionStorageFlag.ACTIVATES;
 import static io.synap.extension.storage.ExtensionStorageFlag.BACKLOG_SHARE;
 import static io.synap.extension.storage.ExtensionStorageFlag.COPIED_TO_HEAP;
 import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
-import static io.synap.extension.storage.ExtensionStorageFlag.SECRET;
 import static io.synap.extension.storage.ExtensionStorageFlag.STATE_SHARE;
 
 import io.synap.extension.Extension;
@@ -70,8 +69,7 @@ public final class LogsExtension implements Extension {
     @Override
     public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         return Map.of(
-                "catalogue", Set.of(ACTIVATES, SECRET, COPIED_TO_HEAP),
-                "shares", Set.of(SECRET),
+                "catalogue", Set.of(ACTIVATES, COPIED_TO_HEAP),
                 "input", Set.of(BACKLOG_SHARE),
                 "records", Set.of(RESULTS),
                 "state", Set.of(STATE_SHARE, RESULTS));

@@ -165,11 +165,9 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void wildcardPermissionAllowsReadingLogStreamsAndUsingJobQueuesOfExternalWorkers() throws IOException {
+    void wildcardPermissionAllowsUsingJobQueuesOfExternalWorkers() throws IOException {
         assertThat(redis(operator, "MULTI", "QPUBLISH {logs}:jobs:mail letter", "EXEC", "QRECEIVE {logs}:jobs:mail w"))
                 .contains("letter");
-        ask(operator, "GET", "streams/" + server.store().rooms("shop").input().name() + "/events", "")
-                .ok();
         assertThat(redis(operator, "QLIST")).contains("{logs}:jobs:mail").doesNotContain(CHANNEL);
     }
 

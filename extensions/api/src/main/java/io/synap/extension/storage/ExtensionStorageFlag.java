@@ -7,8 +7,6 @@ package io.synap.extension.storage;
 public enum ExtensionStorageFlag {
     /** If the room exists, the extensions start with the server. */
     ACTIVATES,
-    /** The room contains secrets, so only administrators may read it. */
-    SECRET,
     /** The room has a decoded copy on the heap, which is also charged to the budget. */
     COPIED_TO_HEAP,
     /** Memory is charged to the share for unprocessed input. */

@@ -1,6 +1,5 @@
 package io.synap.server.core.security;
 
-import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.TextTruncation;
@@ -11,7 +10,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.core.extension.ExtensionRegistry;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #intersectedWith}.
- * <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit grant
+ * <li>Audit rooms are hidden from non-administrators, and internal rooms and most internal queues need an explicit grant
  * instead of a wildcard; see {@link #withInternalNamesProtected}.
  * <li>A grant with a user's name or a claim matches internal rooms and queues only if it starts with their prefix.
  * <li>A namespace (a name prefix) <em>guards</em> its names if it has an authorization webhook or a publisher rule. A
@@ -66,11 +64,6 @@ public final class EffectivePermissions {
     private static final byte[] AUDIT_PREFIX_BYTES = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
-
-    /** The extension rooms that hold webhook and source secrets, and the password hashes of share links. */
-    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(ExtensionStorageFlag.SECRET).stream()
-            .map(name -> name.getBytes(StandardCharsets.UTF_8))
-            .toArray(byte[][]::new);
 
     private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
@@ -227,8 +220,7 @@ public final class EffectivePermissions {
 
     /**
      * Hides the audit room and former audit logs from a non-administrator. It also protects the internal rooms and
-     * queues: the server acts on their content, so only an explicit grant allows changing them or reading their
-     * secrets.
+     * queues: they hold logs and secrets, and the server acts on their content, so they need an explicit grant.
      */
     public EffectivePermissions withInternalNamesProtected(String auditRoom) {
         String hidden = auditRoom.isEmpty() ? AUDIT_PREFIX : auditRoom;
@@ -330,8 +322,7 @@ public final class EffectivePermissions {
         }
         if (protectsInternalNames(domain)
                 && ((domain == PermissionDomain.STREAM && isAuditRoom(name, length))
-                        || (needsExplicitGrant(domain, permission, name, length)
-                                && !allowsExplicitly(index, name, length)))) {
+                        || (needsExplicitGrant(domain, name, length) && !allowsExplicitly(index, name, length)))) {
             return false;
         }
         NamespaceGuard applicableGuard = guards[index];
@@ -356,23 +347,10 @@ public final class EffectivePermissions {
         return domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE;
     }
 
-    /**
-     * Whether a wildcard grant is not enough for this name. That holds for internal queues except job queues, for rooms
-     * with secrets, and for every use of another internal room except reading.
-     */
-    private static boolean needsExplicitGrant(PermissionDomain domain, Permission permission, long name, int length) {
-        if (!startsWith(name, length, INTERNAL_PREFIX)) {
-            return false;
-        }
-        if (domain == PermissionDomain.QUEUE) {
-            return !startsWith(name, length, JOB_QUEUE_PREFIX);
-        }
-        for (byte[] room : SECRET_ROOMS) {
-            if (RawMemory.contentEquals(name, length, room)) {
-                return true;
-            }
-        }
-        return !Permission.READ.includes(permission);
+    /** Whether a wildcard grant is not enough for this name. That holds for all internal names except job queues. */
+    private static boolean needsExplicitGrant(PermissionDomain domain, long name, int length) {
+        return startsWith(name, length, INTERNAL_PREFIX)
+                && !(domain == PermissionDomain.QUEUE && startsWith(name, length, JOB_QUEUE_PREFIX));
     }
 
     /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */

@@ -101,7 +101,7 @@ final class EffectivePermissionsTest {
         "stream, stream, READ, {logs}:catalogue, false",
         "stream, stream, READ, {logs}:jobs, false",
         "stream, stream, READ, {logs}:shares, false",
-        "stream, stream, READ, {logs}:records:shop, true",
+        "stream, stream, READ, {logs}:records:shop, false",
         "stream, stream, WRITE, {logs}:analyses:shop, false",
         "stream, stream, CONFIGURE, {logs}:records:shop, false",
         "stream, stream, WRITE, {logs}, true",
@@ -111,7 +111,7 @@ final class EffectivePermissionsTest {
         "*, stream:{logs}:*, READ, {logs}:catalogue, true",
         "*, stream, READ, {logs}:catalogue, false",
     })
-    void wildcardGrantCannotWriteInternalLogStreamsOrReadThoseHoldingSecrets(
+    void wildcardGrantOpensNoInternalRoom(
             String ofOwner, String ofKey, Permission permission, String room, boolean allowed) {
         EffectivePermissions key = EffectivePermissions.of(List.of(PermissionGrant.of(ofKey, List.of("*"))), "ann")
                 .intersectedWith(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))

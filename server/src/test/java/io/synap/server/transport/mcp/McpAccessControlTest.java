@@ -88,13 +88,12 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void wildcardReadPermissionDoesNotCoverTheInternalProjectMetadataStream() {
+    void wildcardReadPermissionDoesNotCoverInternalRooms() {
         String project = server.newProject();
         McpClient reader = granted("*", "read");
         assertThat(reader.error("room_read", "room", ProjectMetadataStore.ROOM)).contains("NO_PERMISSION");
         assertThat(reader.call("room_list", "prefix", "{logs}:", "tier", "full").toString())
-                .contains(project)
-                .doesNotContain(ProjectMetadataStore.ROOM);
+                .doesNotContain(project, ProjectMetadataStore.ROOM);
         assertThat(granted("stream:{logs}:*", "read")
                         .call("room_read", "room", ProjectMetadataStore.ROOM)
                         .toString())
