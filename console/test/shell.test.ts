@@ -100,8 +100,11 @@ describe('a server with accounts', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await typed.inputValue()).toBe('half a thought');
 
+    const headers = { authorization: `Bearer ${await page.evaluate(() => sessionStorage.getItem('synap.token'))}` };
+    expect((await fetch(`${server.url}/auth/me`, { headers })).status).toBe(200);
     await button(page, 'Sign out ann').click();
     await page.getByRole('dialog', { name: 'Sign in' }).waitFor();
+    expect((await fetch(`${server.url}/auth/me`, { headers })).status).toBe(401);
     expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
   });
 

@@ -69,9 +69,15 @@ class Session {
     }
   }
 
-  /** The reload also drops all data that the pages have read. */
-  signOut(): void {
+  /** Revokes a token on the server; an API key stays valid. The reload also drops all data that the pages have read. */
+  async signOut(): Promise<void> {
     sessionStorage.removeItem(STORED_TOKEN);
+    try {
+      await this.client.http('POST', '/auth/logout');
+    } catch (error) {
+      const hasNoToken = error instanceof SynapError && error.code === 'INVALID_ARGUMENT';
+      if (!hasNoToken && !isUnauthenticated(error)) throw error;
+    }
     location.reload();
   }
 }

@@ -3,6 +3,7 @@
   import { link, route } from '$lib/route.svelte';
   import { session } from '$lib/session.svelte';
   import { theme } from '$lib/theme.svelte';
+  import Action from '../ui/Action.svelte';
   import { sections } from '../pages';
 
   /** `focusPage` moves the keyboard's focus to the content. */
@@ -56,7 +57,10 @@
     </nav>
     <div class="row">
       <button onclick={theme.toggle}>{theme.dark ? 'Light' : 'Dark'} theme</button>
-      {#if session.token}<button onclick={() => session.signOut()}>Sign out {session.identity?.username}</button>{/if}
+      {#if session.token}<Action
+          label="Sign out {session.identity?.username ?? ''}"
+          run={() => session.signOut()}
+        />{/if}
     </div>
   </div>
 </header>

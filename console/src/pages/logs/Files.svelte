@@ -63,7 +63,11 @@
 
   async function remove({ id, name }: StoredFile) {
     const query = { hard: true };
-    const { removed } = await call<{ removed: boolean }>('DELETE', path`/${project}/files/${id}`, { query });
+    let removed = false;
+    // The server answers after some seconds, also if it is still removing the file. A further request completes that.
+    for (let attempt = 0; !removed && attempt < 30; attempt++) {
+      ({ removed } = await call<{ removed: boolean }>('DELETE', path`/${project}/files/${id}`, { query }));
+    }
     files.refresh();
     return removed ? `${name} is deleted.` : `${name} is hidden, but the worker has not removed its records yet.`;
   }
@@ -84,7 +88,10 @@
     run={() => start(project, { file: file.id, name: nameOf(file.name) })}
   />
   <Action label="Delete" title="Delete {file.name}" danger run={() => remove(file)}>
-    <p>This removes the records of the file, and cannot be undone. Patterns keep their counts.</p>
+    <p>
+      This removes the records of the file and the analyses that have read it, and cannot be undone. Patterns then count
+      only the retained records.
+    </p>
   </Action>
 {/snippet}
 

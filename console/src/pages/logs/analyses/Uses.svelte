@@ -57,7 +57,7 @@
   <span class="badge {share.status === 'active' ? 'good' : 'muted'}">{share.status.replace('_', ' ')}</span>
 {/snippet}
 {#snippet actions(share: Share)}
-  {#if share.status === 'active'}
+  {#if share.status === 'active' || share.status === 'suspended'}
     <Action label="Revoke" title="Revoke {nameOf(share)}" danger run={() => revoke(share)}>
       <p>The link stops working at once. This cannot be undone.</p>
     </Action>

@@ -22,6 +22,8 @@ public final class LogProjectCliCommands {
             CliParameter.text("--search WORDS", "search", "Only results that contain all these words.");
     static final CliParameter<Boolean> DELETED = CliParameter.flag("--deleted", "deleted", "List soft-deleted items.");
 
+    private static final int REMOVAL_ATTEMPTS_MAX = 30;
+
     static final CliParameter<Boolean> HARD =
             CliParameter.flag("--hard", "hard", "Delete permanently, including all associated data.");
     private static final List<CliParameter<?>> SETTINGS = List.of(
@@ -111,7 +113,10 @@ public final class LogProjectCliCommands {
                         id,
                         HARD,
                         ConfirmationPrompt.YES)
-                .runs(invocation -> delete(invocation, "logs.delete_file", "the file with all its records"));
+                .runs(invocation -> delete(
+                        invocation,
+                        "logs.delete_file",
+                        "the file with its records, and the analyses that have read it"));
         return files;
     }
 
@@ -119,7 +124,16 @@ public final class LogProjectCliCommands {
         if (invocation.has(HARD) && !ConfirmationPrompt.isConfirmed(invocation, "Remove " + targetDescription + "?")) {
             return ExitCodes.NEGATIVE;
         }
-        return done("OK").print(invocation, invocation.call(command));
+        Value result = invocation.call(command);
+        // The server answers after some seconds, also if it is still removing a file. A further request completes that.
+        for (int attempt = 1; invocation.has(HARD) && !result.get("removed").flag(); attempt++) {
+            if (attempt == REMOVAL_ATTEMPTS_MAX) {
+                var _ = done("hidden, but not yet removed; repeat the command").print(invocation, result);
+                return ExitCodes.NEGATIVE;
+            }
+            result = invocation.call(command);
+        }
+        return done("OK").print(invocation, result);
     }
 
     /**

@@ -14,6 +14,7 @@ import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
@@ -57,7 +58,9 @@ public final class AlertingExtension implements Extension {
                 context.get(NotificationSettings.class),
                 logs.index(),
                 context.get(HttpAndMailTransport.class),
-                context.get(ServerMetricSource.class));
+                context.get(ServerMetricSource.class),
+                context.get(GrantorCheck.class));
+        logs.files().addRemovalListener(alerts::removeExamplesOf);
         logs.projects().addRemovalListener(alerts::removeProject);
         alerts.register(handlers, context.get(ExtensionFeatureLevel.class));
         return alerts;

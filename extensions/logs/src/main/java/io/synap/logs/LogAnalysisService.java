@@ -5,6 +5,7 @@ import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.ExtensionHistory;
 import io.synap.extension.storage.ExtensionStorageBudget;
@@ -78,6 +79,7 @@ public final class LogAnalysisService implements ExtensionService {
     private final LogAnalysisCommands analyses;
     private final AiGateway ai;
     private final LogProjectCommands projects;
+    private final FileUploadCommands files;
     private final LogLineIngestCommands ingestCommands;
     private final SemanticPatternSearch semanticSearch;
     private final KnowledgeSuggester knowledge;
@@ -107,11 +109,12 @@ public final class LogAnalysisService implements ExtensionService {
         ai = new AiGateway(store, context.get(HttpAndMailTransport.class));
         ai.register(handlers);
         new LogSourceCommands(store, sources).register(handlers);
-        FileUploadCommands files = new FileUploadCommands(store, () -> worker != null);
+        files = new FileUploadCommands(store, () -> worker != null);
         files.register(handlers);
         new LogFormatCommands(store).register(handlers);
         new LogPatternCommands(store).register(handlers);
-        new ClassificationCommands(store).register(handlers);
+        ClassificationCommands classifications = new ClassificationCommands(store);
+        classifications.register(handlers);
         LogScanExecutor scanExecutor = new LogScanExecutor(store);
         new AnomalyCommands(store, scanExecutor).register(handlers);
         new CorrelationCommands(store, scanExecutor).register(handlers);
@@ -123,11 +126,17 @@ public final class LogAnalysisService implements ExtensionService {
         analyses = new LogAnalysisCommands(store, context.get(CompletionNotifier.class), scanExecutor);
         analyses.register(handlers);
         new PromptContextCommands(store).register(handlers);
-        new LogTicketCommands(store).register(handlers);
+        LogTicketCommands tickets = new LogTicketCommands(store);
+        tickets.register(handlers);
+        // A ticket keeps the evidence of an analysis that still exists, so the analyses go first.
+        files.addRemovalListener(analyses::removeAnalysesOf);
+        files.addRemovalListener(classifications::removeCorrectionsOf);
+        files.addRemovalListener(tickets::removeEvidenceOf);
         new BottleneckCommands(store, scanExecutor).register(handlers);
         ReportExporter exports = new ReportExporter(store, knowledge);
         new LogExportCommands(store, index, exports).register(handlers);
-        ShareLinkCommands shares = new ShareLinkCommands(store, exports, context.get(SharePasswordHasher.class));
+        ShareLinkCommands shares = new ShareLinkCommands(
+                store, exports, context.get(SharePasswordHasher.class), context.get(GrantorCheck.class));
         shares.register(handlers);
         projects = new LogProjectCommands(store, sources, files);
         projects.addRemovalListener(knowledge::removeProject);
@@ -142,6 +151,10 @@ public final class LogAnalysisService implements ExtensionService {
 
     public LogProjectCommands projects() {
         return projects;
+    }
+
+    public FileUploadCommands files() {
+        return files;
     }
 
     public LogLineIngestCommands ingestCommands() {

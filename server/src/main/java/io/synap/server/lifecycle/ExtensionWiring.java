@@ -4,6 +4,7 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionFeatureLevel;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
@@ -84,6 +85,8 @@ public final class ExtensionWiring implements AutoCloseable {
                             sourceSockets,
                             new HttpAndMailSender(sourceSockets, config),
                             new AccountPasswords(),
+                            (GrantorCheck) (grantor, project) ->
+                                    handlerDependencies().accounts().mayReadLogs(grantor, project),
                             ExtensionHistoryAdapter.of(node.history(), dataFolder),
                             (ExtensionFeatureLevel)
                                     level -> node.featureLevel().use(level, node.leaderTracker() != null),

@@ -1,6 +1,7 @@
 package io.synap.alerting.notification;
 
 import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -83,6 +84,21 @@ final class AlertHistory {
     static ExtensionReply list(LogProjectRooms project, ExtensionRequest request) {
         return LIST_SCHEMA.query(
                 request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
+    }
+
+    /** Clears the examples of the transitions from this time on. */
+    static void removeExamplesSince(LogProjectRooms project, long millis) {
+        RoomHandle room = room(project);
+        for (RoomEvent<byte[]> event : room.scan().toList()) {
+            Row row = SnakeCaseJson.read(event.value(), Row.class);
+            if (row.timeMs() >= millis && !row.example().isEmpty()) {
+                // The removal comes first, so that a full room does not drop its oldest row for the copy.
+                room.removeIfPresent(event.offset());
+                room.publish(NewEvent.of(
+                                SnakeCaseJson.write(SnakeCaseJson.object(row).put("example", "")))
+                        .type(row.status()));
+            }
+        }
     }
 
     static void delete(LogProjectRooms project) {

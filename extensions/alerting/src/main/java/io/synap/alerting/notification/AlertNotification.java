@@ -16,6 +16,10 @@ public record AlertNotification(String id, String type, String timestamp, Data d
     static final int ALERTS_MAX = 20;
     static final String TEST = "alert.test";
 
+    private static final String WITHHELD =
+            "the details are withheld, because the account that saved this channel may no longer read the project; save"
+                    + " the channel again";
+
     /**
      * The rule and its alerts.
      *
@@ -33,6 +37,27 @@ public record AlertNotification(String id, String type, String timestamp, Data d
             List<AlertTransition> alerts,
             int alertsOmitted,
             long groupsOmitted) {}
+
+    /** Replaces the summaries and removes the examples. The labels stay, because receivers route and resolve by them. */
+    AlertNotification withoutLogText() {
+        return new AlertNotification(
+                id,
+                type,
+                timestamp,
+                new Data(
+                        data.project(),
+                        data.rule(),
+                        data.name(),
+                        data.severity(),
+                        data.labels(),
+                        data.firing(),
+                        data.resolved(),
+                        data.alerts().stream()
+                                .map(alert -> alert.withText(WITHHELD, ""))
+                                .toList(),
+                        data.alertsOmitted(),
+                        data.groupsOmitted()));
+    }
 
     String subject() {
         String status = type.substring(type.indexOf('.') + 1).toUpperCase(Locale.ROOT);

@@ -17,4 +17,8 @@ public record AlertTransition(
         String summary,
         String example,
         long startedMs,
-        @Nullable String suppressed) {}
+        @Nullable String suppressed) {
+    AlertTransition withText(String newSummary, String newExample) {
+        return new AlertTransition(status, labels, value, newSummary, newExample, startedMs, suppressed);
+    }
+}

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.command.Grantor;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.ProjectMetadataStore;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Objects;
  * @param to the email recipients
  * @param backoffMs the backoff after the first failed attempt
  * @param headers extra HTTP headers, with lower-case names and secret values
+ * @param grantor the reader of the project who has last saved the channel, and so lets its receiver see log text
  */
 record NotificationChannel(
         String project,
@@ -26,7 +28,8 @@ record NotificationChannel(
         int attemptsMax,
         long backoffMs,
         long createdMs,
-        Map<String, String> headers) {
+        Map<String, String> headers,
+        Grantor grantor) {
     static final ProjectMetadataStore.Kind<NotificationChannel> KIND =
             new ProjectMetadataStore.Kind<>("channel", NotificationChannel.class);
     static final String ROOM = "room";
@@ -40,7 +43,8 @@ record NotificationChannel(
     static final List<String> HTTP_TYPES = List.of(WEBHOOK, SLACK, DISCORD, TEAMS, PAGERDUTY, ALERTMANAGER);
 
     NotificationChannel {
-        // Channels stored by earlier versions have no headers.
+        // Channels stored by earlier versions have no headers and no grantor.
+        grantor = Objects.requireNonNullElse(grantor, Grantor.NONE);
         headers = Objects.requireNonNullElse(headers, Map.of());
     }
 

@@ -20,6 +20,7 @@ import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.Grantor;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
@@ -154,7 +155,8 @@ final class NotificationChannelCommands {
                         DEFAULT_ATTEMPTS_MAX,
                         DEFAULT_BACKOFF_MILLIS,
                         now,
-                        Map.of()),
+                        Map.of(),
+                        Grantor.NONE),
                 request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
@@ -181,7 +183,10 @@ final class NotificationChannelCommands {
                 (int) request.integer(ATTEMPTS_MAX, previous.attemptsMax()),
                 request.integer(BACKOFF_MS, previous.backoffMs()),
                 previous.createdMs(),
-                request.has(HEADERS) ? parseHeaders(request.json(HEADERS), previous.headers()) : previous.headers());
+                request.has(HEADERS) ? parseHeaders(request.json(HEADERS), previous.headers()) : previous.headers(),
+                request.caller().hasPermission(Permission.READ, previous.project())
+                        ? request.caller().grantor()
+                        : previous.grantor());
         if (channel.room().isEmpty() && channel.url().isEmpty() && channel.to().isEmpty()) {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");
         }

@@ -10,6 +10,7 @@ import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
 import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
@@ -37,6 +38,7 @@ public final class NotificationDispatcher {
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
     private final NotificationSender sender;
+    private final GrantorCheck grantors;
     private final BiFunction<String, String, List<AlertTransitionBatch>> firingAlerts;
     private final BlockingQueues<byte[]> queues;
 
@@ -54,8 +56,10 @@ public final class NotificationDispatcher {
             AlertCounters counters,
             NotificationSettings settings,
             HttpAndMailTransport outboundTransport,
+            GrantorCheck grantors,
             BiFunction<String, String, List<AlertTransitionBatch>> firingAlerts) {
         this.firingAlerts = firingAlerts;
+        this.grantors = grantors;
         this.counters = counters;
         this.store = store;
         this.metadata = store.metadata();
@@ -169,6 +173,11 @@ public final class NotificationDispatcher {
         AlertHistory.delete(new LogProjectRooms(store.client(), project));
     }
 
+    /** Clears the example lines in a project's alert history, from this time on. */
+    public void removeExamplesSince(String project, long millis) {
+        AlertHistory.removeExamplesSince(store.rooms(project), millis);
+    }
+
     NotificationChannel find(String project, String id) {
         return metadata.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
     }
@@ -225,14 +234,14 @@ public final class NotificationDispatcher {
      */
     synchronized NotificationWorker deliveryWorker(String project, String id) {
         if (!started) {
-            NotificationWorker closedWorker =
-                    new NotificationWorker(store, counters, sender, project, id, () -> firingAlerts.apply(project, id));
+            NotificationWorker closedWorker = new NotificationWorker(
+                    store, counters, sender, grantors, project, id, () -> firingAlerts.apply(project, id));
             closedWorker.close();
             return closedWorker;
         }
         return deliveryWorkers.computeIfAbsent(
                 NotificationChannel.queueName(project, id),
                 queue -> new NotificationWorker(
-                        store, counters, sender, project, id, () -> firingAlerts.apply(project, id)));
+                        store, counters, sender, grantors, project, id, () -> firingAlerts.apply(project, id)));
     }
 }

@@ -7,6 +7,7 @@ import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueStats;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.DeliveryException;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
@@ -58,6 +59,7 @@ final class NotificationWorker {
 
     private final LogProjectStore store;
     private final NotificationSender sender;
+    private final GrantorCheck grantors;
     private final String project;
     private final String channelId;
     private final BlockingQueues<byte[]> queues;
@@ -83,6 +85,7 @@ final class NotificationWorker {
             LogProjectStore store,
             AlertCounters counters,
             NotificationSender sender,
+            GrantorCheck grantors,
             String project,
             String channelId,
             Supplier<List<AlertTransitionBatch>> firingAlerts) {
@@ -90,6 +93,7 @@ final class NotificationWorker {
         this.counters = counters;
         this.store = store;
         this.sender = sender;
+        this.grantors = grantors;
         this.project = project;
         this.channelId = channelId;
         this.queues = store.client().queues(Codec.bytes()).blocking();
@@ -181,7 +185,11 @@ final class NotificationWorker {
         try {
             for (AlertTransitionBatch batch : firingAlerts.get()) {
                 for (AlertNotification page : batch.pages()) {
-                    sender.send(channel.get(), SnakeCaseJson.write(page), new DeliveryProgress(), () -> {});
+                    sender.send(
+                            channel.get(),
+                            permittedPart(channel.get(), SnakeCaseJson.write(page)),
+                            new DeliveryProgress(),
+                            () -> {});
                     recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), null, /* isPostponed= */ false));
                 }
             }
@@ -189,6 +197,17 @@ final class NotificationWorker {
             counters.failedDeliveries.increment();
             recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), errorMessage(e), /* isPostponed= */ false));
         }
+    }
+
+    /**
+     * Returns a notification without its log text if the channel's grantor may no longer read the project. It is still
+     * sent, so that the removal of an account does not silence alerts.
+     */
+    private byte[] permittedPart(NotificationChannel channel, byte[] notification) {
+        return grantors.mayRead(channel.grantor(), channel.project())
+                ? notification
+                : SnakeCaseJson.write(SnakeCaseJson.read(notification, AlertNotification.class)
+                        .withoutLogText());
     }
 
     private static String errorMessage(Exception failure) {
@@ -215,7 +234,11 @@ final class NotificationWorker {
         DeliveryProgress progress =
                 Objects.requireNonNullElseGet(progressByMessageId.remove(delivery.messageId()), DeliveryProgress::new);
         try {
-            sender.send(channel.get(), delivery.payload(), progress, () -> queues.extend(delivery, LEASE));
+            sender.send(
+                    channel.get(),
+                    permittedPart(channel.get(), delivery.payload()),
+                    progress,
+                    () -> queues.extend(delivery, LEASE));
         } catch (DeliveryException e) {
             error = errorMessage(e);
             isPermanent = e.isPermanent();

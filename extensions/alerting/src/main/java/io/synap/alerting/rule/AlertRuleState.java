@@ -1,8 +1,11 @@
 package io.synap.alerting.rule;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
+import io.synap.client.room.RoomEvent;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
@@ -57,6 +60,22 @@ record AlertRuleState(
     /** Returns the checkpoint table, keyed by rule id. It is created with the project's first rule. */
     static CompactedTable table(LogProjectStore store, String project) {
         return new LogProjectRooms(store.client(), project).table("alerts");
+    }
+
+    /** Clears the example of each group, alert and transition. The next matching record provides another one. */
+    static void removeExamples(LogProjectStore store, String project) {
+        CompactedTable table = table(store, project).durable();
+        for (RoomEvent<byte[]> event : table.scan().toList()) {
+            ObjectNode state = SnakeCaseJson.read(event.value(), ObjectNode.class);
+            for (JsonNode parent : state.findParents("example")) {
+                // A set of labels can have a label of this name.
+                if (parent instanceof ObjectNode finding
+                        && finding.path("labels").isObject()) {
+                    finding.put("example", "");
+                }
+            }
+            table.put(event.type().orElseThrow(), event.key().orElseThrow(), state);
+        }
     }
 
     /** Emits each checkpoint with its table offset. Emits nothing if the project never had a rule. */

@@ -7,9 +7,11 @@ import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.analysis.anomaly.LiveIncidentMonitor;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import java.util.HashMap;
@@ -67,13 +69,15 @@ public final class AlertService implements ExtensionService {
             NotificationSettings settings,
             LogSearchIndex index,
             HttpAndMailTransport outboundTransport,
-            ServerMetricSource serverMetrics) {
+            ServerMetricSource serverMetrics,
+            GrantorCheck grantors) {
         this.counters = counters;
         this.serverMetrics = serverMetrics;
         this.index = index;
         this.incidentMonitor = new LiveIncidentMonitor(store);
         this.store = store;
-        this.dispatcher = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firingAlerts);
+        this.dispatcher =
+                new NotificationDispatcher(store, counters, settings, outboundTransport, grantors, this::firingAlerts);
     }
 
     public void register(ExtensionHandler.Registry handlers, ExtensionFeatureLevel features) {
@@ -143,6 +147,20 @@ public final class AlertService implements ExtensionService {
         }
         AlertRuleState.table(store, project).deleteIfExists();
         dispatcher.removeProject(project);
+    }
+
+    /** Removes the example lines that may come from a removed file, from the alerts and from their history. */
+    public void removeExamplesOf(UploadedFileMetadata file) {
+        Runnable removal = () -> {
+            AlertRuleState.removeExamples(store, file.project());
+            dispatcher.removeExamplesSince(file.project(), file.createdMillis());
+        };
+        ProjectAlertEvaluator evaluator = evaluators.get(file.project());
+        if (evaluator == null) {
+            removal.run();
+        } else {
+            evaluator.changeCheckpoints(removal);
+        }
     }
 
     /** Evaluates the rules of a project that are due, on the caller's thread. */

@@ -150,6 +150,13 @@ final class ProjectAlertEvaluator {
         } while (isDue());
     }
 
+    /** Changes the stored state between two time slices. The next slice loads it. */
+    synchronized void changeCheckpoints(Runnable change) {
+        unload();
+        change.run();
+        markDue();
+    }
+
     private void unload() {
         loaded = false;
         evaluators.clear();

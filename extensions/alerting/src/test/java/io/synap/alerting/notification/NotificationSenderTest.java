@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.room.NewEvent;
+import io.synap.extension.command.Grantor;
 import io.synap.extension.http.DeliveryException;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
@@ -70,7 +71,7 @@ class NotificationSenderTest {
 
     private void sendAs(String type, String url, String... allowed) throws IOException, InterruptedException {
         NotificationChannel channel = new NotificationChannel(
-                "p", "c", type, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0, Map.of());
+                "p", "c", type, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0, Map.of(), Grantor.NONE);
         BiConsumer<String, NewEvent<byte[]>> none = (room, event) -> {
             throw new AssertionError();
         };

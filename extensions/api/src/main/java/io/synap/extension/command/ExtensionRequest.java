@@ -91,6 +91,11 @@ public record ExtensionRequest(
             return "";
         }
 
+        /** Identifies the caller in something that lends its access to others. */
+        default Grantor grantor() {
+            return Grantor.NONE;
+        }
+
         /** Returns the IP address, or an empty string for an in-process caller. */
         default String address() {
             return "";

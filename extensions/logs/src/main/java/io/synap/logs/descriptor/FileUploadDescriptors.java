@@ -76,7 +76,8 @@ public final class FileUploadDescriptors {
             .returns(LOG_FILE_TYPE)
             .route(CommandRoute.get(PROJECT_PATH + "/files/{id}"));
     public static final CommandSpec DELETE_FILE = ALL.configure(
-                    "logs.delete_file", "Hides a file and its records, or removes them.")
+                    "logs.delete_file",
+                    "Hides a file and its records, or removes them with the data that was derived from them.")
             .takes(ID, optional(LogCommandFields.HARD))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .route(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));

@@ -26,8 +26,10 @@ public final class ShareLinkDescriptors {
     public static final Field ID = string("id", "The id of the link, which does not open it.");
     public static final Field ANALYSIS_ID = string("analysis_id", "The id of the analysis that it shows.");
     public static final Field NAME = string("name", "Its name in the list.").range(0, 100);
-    private static final Field STATUS =
-            string("status", "Whether it has ended, and why.").oneOf("active", "expired", "used_up", "revoked");
+    private static final Field STATUS = string(
+                    "status",
+                    "Whether it has ended, and why. It is suspended while its creator may not read the project.")
+            .oneOf("active", "suspended", "expired", "used_up", "revoked");
     public static final Field REDACT = flag("redact", "Whether secrets and personal data are hidden; true by default.");
     private static final Field VIEWS = integer("views", "The number of views.");
     private static final Field CREATED_BY = string("created_by", "The user name of its creator.");

@@ -3,6 +3,8 @@ package io.synap.logs.store;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * A project's mining checkpoint, written atomically with its patterns and counts. Immutable.
@@ -12,6 +14,8 @@ import java.util.Map;
  * @param controlOffset the offset of the last applied {@link MiningControlMessage}, such as a pattern edit
  * @param remineOffset the next records offset during re-mining; otherwise -1
  * @param remineEnd the exclusive stream id at which re-mining ends
+ * @param purgedPatterns the edited patterns that may come from a purged source. Those without entries are removed at
+ *     the end of re-mining
  * @param lines the total over all sources, including deleted ones
  * @param problems the line count per {@link IngestProblem} name
  * @param patterns the number of stored patterns
@@ -28,6 +32,7 @@ public record MiningCheckpoint(
         long controlOffset,
         long remineOffset,
         String remineEnd,
+        Set<Long> purgedPatterns,
         long lines,
         long entries,
         long bytes,
@@ -40,7 +45,12 @@ public record MiningCheckpoint(
         Map<Long, Refusal> refusals) {
     /** The state before the first checkpoint. */
     public static final MiningCheckpoint NONE =
-            new MiningCheckpoint(0, 0, 0, -1, "", 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
+            new MiningCheckpoint(0, 0, 0, -1, "", Set.of(), 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
+
+    public MiningCheckpoint {
+        // Checkpoints of earlier versions lack this field.
+        purgedPatterns = Objects.requireNonNullElse(purgedPatterns, Set.of());
+    }
 
     /** @param code the name of an error */
     public record Refusal(String code, String message) {}

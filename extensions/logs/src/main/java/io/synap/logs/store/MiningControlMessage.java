@@ -10,7 +10,7 @@ public enum MiningControlMessage {
     REMINE,
     /** Removes the state of the source whose id is the data. Its records stay until the retention removes them. */
     FORGET_SOURCE,
-    /** Like {@link #FORGET_SOURCE}, but also removes the source's records. */
+    /** Like {@link #FORGET_SOURCE}, but also removes the source's records, and re-mines the others. */
     PURGE_SOURCE;
 
     /** The type of the event. */

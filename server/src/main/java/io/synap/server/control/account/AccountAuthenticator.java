@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -15,6 +16,7 @@ import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.NamespaceResolver;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.security.TokenClaims;
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
@@ -281,7 +283,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         OidcTokenVerifier provider = identityProvider;
         if (provider != null && provider.handles(credential)) {
             VerifiedToken token = provider.verify(credential);
-            return token == null ? null : identityOfProviderToken(token);
+            return token == null ? null : identityOfProviderToken(token, credential);
         }
         // A JWT consists of three parts, separated by two dots.
         if (credential.chars().filter(character -> character == '.').count() == 2) {
@@ -295,7 +297,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      * Returns the identity of an identity provider's user. It cannot have the name of an account, because result rooms
      * and subscribers belong to a name.
      */
-    private ClientIdentity identityOfProviderToken(VerifiedToken token) {
+    private ClientIdentity identityOfProviderToken(VerifiedToken token, String jwt) {
         String user = token.user();
         if (directory.user(user) != null || user.startsWith("key:")) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the token's user has the name of an account");
@@ -304,10 +306,12 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return newIdentity(
                 new Client(user, "", "", token.acceptedUntilMillis())
                         .withToken(new TokenClaims(
+                                JwtCodec.idOf(jwt),
                                 TokenClaims.PROVIDER,
                                 user,
                                 token.issuedMillis(),
                                 token.expiresMillis(),
+                                token.acceptedUntilMillis(),
                                 0,
                                 token.missingClaims())),
                 snapshot -> snapshot.user(user) == null ? permissions : null);
@@ -373,7 +377,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         OidcTokenVerifier provider = identityProvider;
         if (provider != null && Authenticator.isDefaultUser(user) && provider.handles(password)) {
             return provider.verifyAfterRefresh(password)
-                    .thenApply(token -> requireValid(identityOfProviderToken(token)))
+                    .thenApply(token -> requireValid(identityOfProviderToken(token, password)))
                     .whenComplete((_, failure) -> {
                         if (failure != null
                                 && failure.getCause() instanceof SynapException e
@@ -475,6 +479,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         String token = jwtCodec.sign(subject, issuerId, grants, lastRevocationMillis, ttlSeconds);
         audit.record("token.issued", issuer.user(), address, Map.of("subject", subject));
         return token;
+    }
+
+    /** Whether a client that has lent its access is still valid, and may read a log project. */
+    public boolean mayReadLogs(Grantor grantor, String project) {
+        AccountDirectory snapshot = directory;
+        EffectivePermissions permissions = issuers.permissionsOf(grantor, snapshot, clock.millis());
+        return permissions != null
+                && permissions.allows(PermissionDomain.LOGS, Permission.READ, project.getBytes(StandardCharsets.UTF_8))
+                && snapshot.lastRevocationMillis(grantor.revocation()) <= grantor.revokedMs();
     }
 
     /** The lifetime of a token if the client does not choose one. */

@@ -140,6 +140,11 @@ public final class AccountDescriptors {
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
             .route(inBothApis(CommandRoute.post("/auth/login")));
+    static final CommandSpec AUTH_LOGOUT = writeCommand(
+                    Permission.READ, "auth.logout", "Revokes the token of this request, which closes its connections.")
+            .returns(SUCCESS_RESPONSE)
+            .withRetrySafety(RetrySafety.NEVER)
+            .route(inBothApis(CommandRoute.post("/auth/logout")));
     static final CommandSpec AUTH_ME = leaderCommand(
                     Permission.READ, "auth.me", "Returns who the client is and what it may do.")
             .returns(

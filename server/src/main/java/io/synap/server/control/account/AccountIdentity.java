@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
@@ -62,6 +63,9 @@ final class AccountIdentity implements ClientIdentity {
     /** The name of the record that would revoke the token; null for an account, which no backend can disconnect. */
     private final @Nullable String revocationRecord;
 
+    /** The name of the record that a logout writes; null without a token. */
+    private final @Nullable String logoutRecord;
+
     private volatile @Nullable CachedPermissions cachedPermissions;
 
     /**
@@ -87,6 +91,7 @@ final class AccountIdentity implements ClientIdentity {
         revocationRecord = token == null || client.hasAccount()
                 ? null
                 : TokenRevocation.recordName(token.issuer(), token.subject());
+        logoutRecord = token == null ? null : TokenRevocation.logoutRecordName(token);
     }
 
     Client client() {
@@ -110,7 +115,23 @@ final class AccountIdentity implements ClientIdentity {
     }
 
     @Override
+    public Grantor grantor() {
+        AccountDirectory directory = directories.get();
+        TokenClaims token = token();
+        String account = TokenIssuers.accountOf(token == null ? client.issuer() : token.issuer());
+        User user = directory.user(account);
+        long createdMillis = user == null ? 0 : user.createdMillis();
+        return revocationRecord == null
+                ? Grantor.ofAccount(account, createdMillis)
+                : new Grantor(
+                        account, createdMillis, revocationRecord, directory.lastRevocationMillis(revocationRecord));
+    }
+
+    @Override
     public boolean isTokenRevoked() {
+        if (logoutRecord != null && directories.get().revocation(logoutRecord) != null) {
+            return true;
+        }
         TokenRevocation revocation =
                 revocationRecord == null ? null : directories.get().revocation(revocationRecord);
         TokenClaims token = token();

@@ -11,16 +11,19 @@ import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.security.TokenClaims;
 import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,14 @@ public final class AccountWriter {
     private static final int PASSWORD_CHARS_MIN = 8;
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int QUEUED_CHANGES_MAX = 1_000;
+
+    /** The limit for disconnected users, and separately for logouts. */
     private static final int REVOCATIONS_MAX = 10_000;
+
+    private static final int LOGOUTS_PER_USER_MAX = 500;
+
+    /** Expired revocations of users stay, because they also end what those users have shared before. */
+    static final int EXPIRED_REVOCATIONS_MAX = 1_000;
 
     /** The attempt limit for a change that conflicts with those of other shard groups. */
     private static final int ATTEMPTS_MAX = 8;
@@ -292,7 +302,7 @@ public final class AccountWriter {
      */
     CompletionStage<Void> revokeTokens(Author author, String issuer, String subject, long ttlSeconds) {
         String recordName = TokenRevocation.recordName(issuer, subject);
-        return enqueue(() -> deleteExpiredRevocations()
+        return enqueue(() -> deleteExpiredRevocations(Predicate.not(TokenRevocation::isLogout), EXPIRED_REVOCATIONS_MAX)
                 .thenCompose(_ -> writeRevocation(author.effects(), recordName, issuer, ttlSeconds))
                 .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", subject))));
     }
@@ -301,7 +311,8 @@ public final class AccountWriter {
             RequestEffects effects, String recordName, String issuer, long ttlSeconds) {
         AccountDirectory directory = authenticator.directory();
         TokenRevocation last = directory.revocation(recordName);
-        if (last == null && directory.revocations().size() >= REVOCATIONS_MAX) {
+        if ((last == null || last.expiresMillis() <= clock.millis())
+                && countUnexpiredRevocations(Predicate.not(TokenRevocation::isLogout)) >= REVOCATIONS_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the tokens of " + REVOCATIONS_MAX
@@ -319,11 +330,50 @@ public final class AccountWriter {
         return storeOrForward(effects, recordName, AccountJson.encode(new TokenRevocation(now, skew, expires)));
     }
 
-    /** Deletes up to two records, so that expired revocations go faster than others are added. */
-    private CompletionStage<Void> deleteExpiredRevocations() {
+    /** Revokes one token. */
+    CompletionStage<Void> logOut(Author author, TokenClaims token) {
+        return enqueue(() -> deleteExpiredRevocations(TokenRevocation::isLogout, 0)
+                .thenCompose(_ -> writeLogout(author.effects(), token))
+                .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", token.subject()))));
+    }
+
+    private CompletionStage<Void> writeLogout(RequestEffects effects, TokenClaims token) {
+        String userPrefix = TokenRevocation.logoutPrefix(token);
+        if (countUnexpiredRevocations(TokenRevocation::isLogout) >= REVOCATIONS_MAX
+                || countUnexpiredRevocations(name -> name.startsWith(userPrefix)) >= LOGOUTS_PER_USER_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the token stays valid, because the server keeps at most " + LOGOUTS_PER_USER_MAX
+                            + " logouts of a user and " + REVOCATIONS_MAX + " in all until their tokens expire");
+        }
+        // The record must also outlast the token on a member whose clock is behind.
+        long expires = token.acceptedUntilMillis() + TimeUnit.SECONDS.toMillis(JwtCodec.SKEW_SECONDS_MAX);
+        return storeOrForward(
+                effects,
+                TokenRevocation.logoutRecordName(token),
+                AccountJson.encode(new TokenRevocation(clock.millis(), 0, expires)));
+    }
+
+    private long countUnexpiredRevocations(Predicate<String> isCounted) {
+        long now = clock.millis();
+        return authenticator.directory().revocations().entrySet().stream()
+                .filter(entry ->
+                        isCounted.test(entry.getKey()) && entry.getValue().expiresMillis() > now)
+                .count();
+    }
+
+    /**
+     * Deletes up to two records of one kind, so that expired revocations go faster than others are added.
+     *
+     * @param keptCount the number of the latest expired records that stay
+     */
+    private CompletionStage<Void> deleteExpiredRevocations(Predicate<String> isOfKind, int keptCount) {
         long now = clock.millis();
         List<String> expired = authenticator.directory().revocations().entrySet().stream()
-                .filter(entry -> entry.getValue().expiresMillis() <= now)
+                .filter(entry ->
+                        isOfKind.test(entry.getKey()) && entry.getValue().expiresMillis() <= now)
+                .sorted(Comparator.comparingLong(entry -> -entry.getValue().expiresMillis()))
+                .skip(keptCount)
                 .limit(2)
                 .map(Map.Entry::getKey)
                 .toList();

@@ -16,6 +16,7 @@ import io.vertx.ext.auth.jwt.JWTAuth;
 import io.vertx.ext.auth.jwt.JWTAuthOptions;
 import java.time.Clock;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -40,6 +41,7 @@ public final class JwtCodec {
     private static final String ISSUED = "iat";
     private static final String EXPIRES = "exp";
     private static final String NOT_BEFORE = "nbf";
+    private static final String UNIQUE_ID = "jti";
     private static final String GRANTS = "grants";
     private static final String ISSUER = "synap_issuer";
 
@@ -58,6 +60,7 @@ public final class JwtCodec {
      * @param grants the token's permissions; if empty, all those of the issuer
      */
     record Claims(
+            String id,
             String subject,
             String issuer,
             List<PermissionGrant> grants,
@@ -70,7 +73,15 @@ public final class JwtCodec {
         }
 
         TokenClaims identifying() {
-            return new TokenClaims(issuer, subject, issuedMillis, expiresMillis, lastRevocationMillis, List.of());
+            return new TokenClaims(
+                    id,
+                    issuer,
+                    subject,
+                    issuedMillis,
+                    expiresMillis,
+                    acceptedUntilMillis(),
+                    lastRevocationMillis,
+                    List.of());
         }
     }
 
@@ -141,7 +152,10 @@ public final class JwtCodec {
         if (!issuer.isEmpty()) {
             claims.put(ISSUER, issuer);
         }
-        if (!grants.isEmpty()) {
+        if (grants.isEmpty()) {
+            // Otherwise two logins within a second would get the same token, and one logout would end both.
+            claims.put(UNIQUE_ID, UUID.randomUUID().toString());
+        } else {
             claims.put(GRANTS, AccountJson.grants(grants)).put(ISSUED_MILLIS, clock.millis());
             if (lastRevocationMillis != 0) {
                 claims.put(LAST_REVOCATION_MILLIS, lastRevocationMillis);
@@ -194,6 +208,7 @@ public final class JwtCodec {
             // A token without an issuer must carry grants. A token with an issuer may omit them to inherit the issuer's
             // permissions.
             return new Claims(
+                    idOf(token),
                     subject,
                     issuer == null ? "" : issuer,
                     issuer == null || claims.has(GRANTS) ? TokenGrantsJson.read(claims, GRANTS) : List.of(),
@@ -203,6 +218,12 @@ public final class JwtCodec {
         } catch (SynapException e) {
             throw e.code() == ErrorCode.WRONG_CREDENTIALS ? e : invalidToken(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Identifies a verified token of any issuer by its signed part, because a signature can have several valid forms. */
+    static String idOf(String token) {
+        int endOfClaims = token.indexOf('.', token.indexOf('.') + 1);
+        return SecretHashes.sha256(token.substring(0, endOfClaims));
     }
 
     private static boolean isValidSubject(String subject) {

@@ -22,6 +22,7 @@ final class LoginHandlers {
         this.accounts = accounts;
         this.accountWriter = accounts.writer();
         registry.add(AccountDescriptors.AUTH_LOGIN, this::login)
+                .add(AccountDescriptors.AUTH_LOGOUT, this::logOut)
                 .add(AccountDescriptors.AUTH_ME, this::describe)
                 .add(AccountDescriptors.CHANGE_PASSWORD, this::changePassword)
                 .add(AccountDescriptors.AUTH_TOKEN, this::newToken)
@@ -40,6 +41,17 @@ final class LoginHandlers {
             response.put("user", UserHandlers.describe(accounts.directory(), name));
             call.out().any(response);
         });
+    }
+
+    private void logOut(CommandCall call) {
+        TokenClaims token = call.identity().token();
+        if (token == null) {
+            throw JsonObjectReader.invalid(
+                    "a logout ends a token, and this client has none; to end an API key, remove it");
+        }
+        AccountCallContext caller = new AccountCallContext(call);
+        call.awaitAccounts(
+                accountWriter.logOut(caller.author(), token), _ -> caller.respondWithMessage("Logout successful"));
     }
 
     private long ttlSeconds(JsonObjectReader fields) {

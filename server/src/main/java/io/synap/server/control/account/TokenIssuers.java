@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.extension.command.Grantor;
 import io.synap.server.core.security.EffectivePermissions;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ final class TokenIssuers {
     private static final String KEY = "key";
     private static final String ADMIN_KEY = "admin";
     private static final int PARTS = 3;
+    private static final String KEY_NAME_PREFIX = "key:";
 
     /** The SHA-256 of the administrator's key; empty if there is none. */
     private final String adminHash;
@@ -53,10 +55,35 @@ final class TokenIssuers {
         String[] parts = issuer.split("/", PARTS);
         String name = parts[parts.length - 1];
         return switch (parts[0]) {
-            case ADMIN_KEY -> "key:admin";
-            case KEY -> "key:" + name;
+            case ADMIN_KEY -> KEY_NAME_PREFIX + ADMIN_KEY;
+            case KEY -> KEY_NAME_PREFIX + name;
             default -> name;
         };
+    }
+
+    /** Returns the {@link #displayName}, or an empty string if the issuer is no account of this server. */
+    static String accountOf(String issuer) {
+        return issuer.split("/", PARTS).length == PARTS ? displayName(issuer) : "";
+    }
+
+    /**
+     * The permissions of a grantor's account; null if it is no longer valid. Unlike a token, a grantor outlasts a change
+     * of its password.
+     */
+    @Nullable
+    EffectivePermissions permissionsOf(Grantor grantor, AccountDirectory directory, long nowMillis) {
+        String account = grantor.account();
+        if (account.isEmpty() || (account.equals(KEY_NAME_PREFIX + ADMIN_KEY) && hasAdminKey())) {
+            return EffectivePermissions.ALL;
+        }
+        if (account.startsWith(KEY_NAME_PREFIX)) {
+            ApiKey key = directory.key(account.substring(KEY_NAME_PREFIX.length()));
+            return key == null || key.isExpired(nowMillis) ? null : directory.permissionsOf(key);
+        }
+        User user = directory.user(account);
+        return user != null && user.enabled() && user.createdMillis() <= grantor.createdMs()
+                ? directory.permissionsOf(user)
+                : null;
     }
 
     /** Returns the issuer's user name, or an empty string if the issuer is not a user. */

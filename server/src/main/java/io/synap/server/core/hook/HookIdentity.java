@@ -1,5 +1,6 @@
 package io.synap.server.core.hook;
 
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
@@ -100,6 +101,11 @@ final class HookIdentity implements ClientIdentity {
     @Override
     public @Nullable TokenClaims token() {
         return authenticated.token();
+    }
+
+    @Override
+    public Grantor grantor() {
+        return authenticated.grantor();
     }
 
     @Override

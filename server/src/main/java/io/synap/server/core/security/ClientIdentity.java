@@ -1,5 +1,6 @@
 package io.synap.server.core.security;
 
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,12 @@ public interface ClientIdentity {
         return null;
     }
 
-    /** Whether a backend has revoked the client's token. */
+    /** Identifies the client in something that lends its access to others. */
+    default Grantor grantor() {
+        return Grantor.NONE;
+    }
+
+    /** Whether a backend or a logout has revoked the client's token. */
     default boolean isTokenRevoked() {
         return false;
     }

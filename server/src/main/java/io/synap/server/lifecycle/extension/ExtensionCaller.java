@@ -2,6 +2,7 @@ package io.synap.server.lifecycle.extension;
 
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -40,6 +41,11 @@ public record ExtensionCaller(
     @Override
     public String user() {
         return identity.user();
+    }
+
+    @Override
+    public Grantor grantor() {
+        return identity.grantor();
     }
 
     @Override

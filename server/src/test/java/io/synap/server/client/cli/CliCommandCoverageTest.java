@@ -21,6 +21,7 @@ class CliCommandCoverageTest {
         apikey.list                  key list
         apikey.remove                key remove
         auth.login                   command
+        auth.logout                  command
         auth.me                      user me
         auth.password                user password
         auth.token                   command

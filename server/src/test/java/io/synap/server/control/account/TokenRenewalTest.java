@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
+import io.synap.extension.command.Grantor;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.ClientIdentity;
@@ -27,10 +28,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -314,9 +318,47 @@ class TokenRenewalTest {
 
         var _ = admin.ask("auth.disconnect", "{'username':'kim','issuer':'own','expires_in_seconds':1}");
 
-        assertThat(server.accounts().directory().revocations().values())
+        assertThat(server.accounts().directory().revocations().entrySet())
+                .filteredOn(record -> !TokenRevocation.isLogout(record.getKey()))
+                .map(record -> record.getValue())
                 .extracting(each -> Duration.ofMillis(each.expiresMillis() - each.issuedUntilMillis()))
                 .containsOnly(Duration.ofDays(1).plusSeconds(60));
+    }
+
+    @Test
+    void logoutClosesTheOtherConnectionsOfItsToken() throws Exception {
+        String token = token(connect(KEY), "lou", "stream:*");
+        JsonWebSocketClient tab = connect(token);
+        succeeded(tab.ask("auth.me", "{}"));
+
+        assertThat(HTTP.ask(server, token, "POST /auth/logout").path("success").asBoolean())
+                .isTrue();
+
+        assertNext(tab, "closed", "4401");
+    }
+
+    @Test
+    void logoutsOfOneUserAreBoundedAndDeletedAfterTheirTokensExpire() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            Consumer<String> logOut = user -> {
+                lab.clock.advance(Duration.ofMillis(1));
+                var token = Objects.requireNonNull(
+                        lab.bearer(lab.tokenFor(user, 600), "").token());
+                lab.accounts
+                        .writer()
+                        .logOut(AccountFixture.TEST, token)
+                        .toCompletableFuture()
+                        .join();
+            };
+            Collections.nCopies(500, "busy").forEach(logOut);
+
+            assertThatThrownBy(() -> logOut.accept("busy")).hasMessageContaining("the token stays valid");
+            logOut.accept("other");
+            lab.clock.advance(Duration.ofMinutes(12));
+            logOut.accept("busy");
+
+            assertThat(lab.accounts.directory().revocations()).hasSize(500);
+        }
     }
 
     @Test
@@ -334,22 +376,30 @@ class TokenRenewalTest {
     }
 
     @Test
-    void expiredRevocationsAreDeletedAndOtherClientsKeepTheirCompiledPermissions() {
+    void oldestExpiredRevocationsAreDeletedAndOtherClientsKeepTheirCompiledPermissions() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            var bystander = lab.bearer(lab.tokenFor("gus", 600), "");
+            var bystander = lab.bearer(lab.key(AccountFixture.granted("gus"), 0), "");
             var compiled = bystander.permissions();
 
-            for (String user : List.of("first", "second")) {
+            var visitor = lab.bearer(lab.tokenFor("user-1", 600), "");
+            String issuer = Objects.requireNonNull(visitor.token()).issuer();
+            Grantor disconnected = visitor.grantor();
+            assertThat(lab.accounts.mayReadLogs(disconnected, "shop")).isTrue();
+            int revocations = AccountWriter.EXPIRED_REVOCATIONS_MAX + 2;
+
+            for (int user = 0; user < revocations; user++) {
                 lab.accounts
                         .writer()
-                        .revokeTokens(AccountFixture.TEST, "", user, 10)
+                        .revokeTokens(AccountFixture.TEST, user == 1 ? issuer : "", "user-" + user, 10)
                         .toCompletableFuture()
                         .join();
                 lab.clock.advance(Duration.ofMinutes(2));
             }
 
             assertThat(lab.accounts.directory().revocations())
-                    .containsOnlyKeys(TokenRevocation.recordName("", "second"));
+                    .hasSize(revocations - 1)
+                    .doesNotContainKey(TokenRevocation.recordName("", "user-0"));
+            assertThat(lab.accounts.mayReadLogs(disconnected, "shop")).isFalse();
             assertThat(bystander.permissions()).isSameAs(compiled);
         }
     }

@@ -32,15 +32,14 @@ class TicketsTest {
     }
 
     @Test
-    void logExcerptsInAnIssueTicketAreRedactedAndSurviveDeletionOfTheLogs() {
+    void logExcerptsInAnIssueTicketAreRedactedAndOutliveTheirAnalysis() {
         JsonNode analysis = analyses.of(AnalysisFixture.log(3, _ -> "ERROR login failed with password=hunter2xyz"));
         String id = analysis.path("id").asText();
         String pattern = analysis.at("/result/patterns/0/pattern_id").asText();
         String request = "{'id':'login','title':'Logins fail','analysis':'" + id + "','patterns':['" + pattern + "']}";
         JsonNode created = create(request).ok();
         server.delete(analyses.path("/analyses/" + id + "?hard=true")).ok();
-        server.delete(analyses.path("/files/" + analysis.path("file").asText() + "?hard=true"))
-                .ok();
+        server.delete(analyses.path("/files/" + analysis.path("file").asText())).ok();
 
         JsonNode evidence = server.get(tickets + "/login").ok().path("evidence");
 

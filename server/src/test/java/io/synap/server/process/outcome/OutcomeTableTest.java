@@ -34,6 +34,7 @@ final class OutcomeTableTest {
             Map.entry("script.flush", "the script cache is not stored"),
             Map.entry("script.kill", "it stops only scripts that have not written"),
             Map.entry("queue.subscribe", "its deliveries follow the reply, and their errors end the subscription"),
+            Map.entry("auth.logout", "its only write revokes the client's token, and the test has no token"),
             Map.entry("benchmark.cancel", "it signals the thread of the benchmark, which stores the result"),
             Map.entry("logs.bulk_info", "it stores nothing, and is a write only for its permission"),
             Map.entry("logs.test_ai", "it stores nothing, and is a write only for its permission"),

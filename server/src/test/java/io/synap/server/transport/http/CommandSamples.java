@@ -221,6 +221,7 @@ public final class CommandSamples {
         user.change {'username':'ann','enabled':false}
         user.list {}
         auth.login {'username':'root','password':'correct horse'}
+        auth.logout {}
         auth.me {}
         auth.password {'username':'ann','new_password':'another horse'}
         auth.token {'username':'visitor','permissions':[{'resource':'stream:room','actions':['read','write']}]}

@@ -31,8 +31,8 @@ final class HttpNodeRoleTest {
     private static final String READ_ONLY = "You can't write against a read only replica; the primary is 10.0.0.1:6379";
     private static final String STARTING = "Synap is loading the dataset in memory";
 
-    /** A write command that the samples cannot exercise, because it needs a server-generated id. */
-    private static final String UNSEEN = "apikey.remove";
+    /** The write commands that the samples cannot exercise, because they need a server-generated id or token. */
+    private static final Set<String> UNSEEN = Set.of("apikey.remove", "auth.logout");
 
     private static long operations(HttpServerFixture server) {
         return IntStream.range(0, HashSlots.SHARDS)
@@ -66,7 +66,7 @@ final class HttpNodeRoleTest {
         }
         assertThat(asked).allSatisfy(name -> {
             CommandSpec spec = CommandCatalogue.find(name);
-            if (spec != null && !name.equals(UNSEEN)) {
+            if (spec != null && !UNSEEN.contains(name)) {
                 assertThat(spec.writes()).as(name).isEqualTo(wrote.contains(name));
             }
         });

@@ -359,7 +359,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void creatingAShareLinkNeedsReadAndConfigurePermissionButOpeningItNeedsNoLogin() {
+    void creatingAShareLinkNeedsReadAndConfigurePermission() {
         ask(everything, "POST /api/v1/projects", "{\"id\":\"shown\"}");
         String analysis = ask(everything, "POST /api/v1/projects/shown/analyses", "{\"wait\":true}")
                 .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
@@ -370,9 +370,7 @@ class LogPermissionTest {
 
         assertThat(ask(key("logs:shown", "read", "write"), create, body)).startsWith("403");
         assertThat(ask(key("logs:shown", "configure"), create, body)).contains("read on logs:shown");
-        String link =
-                ask(key("logs:shown", "read", "configure"), create, body).replaceFirst(".*(/shared/\\w+).*", "$1");
-        assertThat(server.send("GET " + link, "").statusCode()).isEqualTo(200);
+        assertThat(ask(key("logs:shown", "read", "configure"), create, body)).startsWith("201");
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.ClassificationDescriptors;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.PatternWithExample;
@@ -75,6 +76,18 @@ public final class ClassificationCommands {
 
     public ClassificationCommands(LogProjectStore store) {
         this.store = store;
+    }
+
+    /** Removes the corrections that were made since a removed file was uploaded, and whose pattern has gone with it. */
+    public void removeCorrectionsOf(UploadedFileMetadata file) {
+        ClassificationRuleStore ruleStore = new ClassificationRuleStore(store, file.project());
+        StoredPatternReader patterns = new StoredPatternReader(store.rooms(file.project()));
+        for (ClassificationCorrection correction : ruleStore.read().corrections()) {
+            if (correction.correctedMs() >= file.createdMillis()
+                    && patterns.find(correction.patternId()).isEmpty()) {
+                var _ = store.metadata().exclusively(() -> ruleStore.remove(Set.of(correction.patternId())));
+            }
+        }
     }
 
     public void register(ExtensionHandler.Registry handlers) {

@@ -10,8 +10,10 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningCheckpoint;
 import io.synap.logs.store.ProjectLogFormats;
+import io.synap.logs.store.UploadedFileIds;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,6 +40,7 @@ final class LogAnalysisAttempt {
     private final AnalysisMetadata analysis;
     private final LogAnalysisScope scope;
     private final LogProjectRooms rooms;
+    private final Set<String> filesRead = new HashSet<>();
     private double shareRead;
 
     /** @throws SynapException PROJECT_NOT_FOUND */
@@ -108,6 +111,9 @@ final class LogAnalysisAttempt {
             hasReadAll = records.forEach(
                     record -> {
                         files.add(record.source(), record.entry().lines());
+                        if (UploadedFileIds.matches(record.source())) {
+                            filesRead.add(record.source());
+                        }
                         reportBuilder.add(record);
                     },
                     share -> recordProgress(share) && progress.shouldContinue(share) && deadline.shouldContinue(share));
@@ -144,6 +150,11 @@ final class LogAnalysisAttempt {
                     reportBuilder.runDetectorsAndBuild(shareAvailable, "not all lines have arrived or were processed"));
         }
         return Optional.of(files.result(reportBuilder));
+    }
+
+    /** The ids of the uploaded files whose records {@link #run} has read. */
+    Set<String> filesRead() {
+        return filesRead;
     }
 
     /** Remembers the fraction read. Always returns true, so that it can be chained into a progress callback. */

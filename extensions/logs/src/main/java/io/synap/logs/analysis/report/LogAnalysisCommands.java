@@ -22,6 +22,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.LogScanExecutor;
 import io.synap.logs.descriptor.LogAnalysisDescriptors;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.LogProjectRooms;
@@ -252,6 +253,24 @@ public final class LogAnalysisCommands {
                 .put("status", after.status())
                 .put("deleted", hard || after.deletedMs() != 0)
                 .put("removed", hard));
+    }
+
+    /** Cancels and removes the analyses that may quote a removed file. That also ends their share links. */
+    public void removeAnalysesOf(UploadedFileMetadata file) {
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, file.project());
+        LogAnalysisRunner activeRunner = requireRunner();
+        for (AnalysisMetadata analysis : analysisStore.scanFrom(0).toList()) {
+            if (analysisStore.mayQuote(analysis, file)) {
+                AnalysisId id = AnalysisId.parse(analysis.id());
+                activeRunner.finishJob(
+                        id,
+                        analysisStore.updateAtomically(
+                                id,
+                                before -> before.ended(
+                                        AnalysisMetadata.CANCELLED, "a file was deleted", null, store.nowMillis())));
+                analysisStore.remove(id);
+            }
+        }
     }
 
     private ExtensionReply compare(ExtensionRequest request) {

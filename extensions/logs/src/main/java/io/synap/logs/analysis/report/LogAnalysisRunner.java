@@ -262,7 +262,8 @@ final class LogAnalysisRunner implements AutoCloseable {
                         : current.ended(
                                 AnalysisMetadata.COMPLETED,
                                 "",
-                                analysisStore.putResult(current.id(), fingerprint, result.get()),
+                                analysisStore.putResult(
+                                        current.id(), fingerprint, result.get(), analysisAttempt.filesRead()),
                                 now()));
     }
 

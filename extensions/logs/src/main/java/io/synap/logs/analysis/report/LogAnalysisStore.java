@@ -8,8 +8,10 @@ import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
@@ -25,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.DeflaterOutputStream;
@@ -38,6 +41,9 @@ import java.util.zip.InflaterInputStream;
  */
 final class LogAnalysisStore {
     private static final String EXACT_KIND_FIELD = "exact_kind";
+
+    /** The field of the comparison input that lists the files which the analysis has read. */
+    private static final String FILES_FIELD = "files";
 
     /** The number of recent analyses searched for a cached result. */
     private static final int CACHE_LOOKUP_EVENTS_MAX = 1000;
@@ -218,9 +224,11 @@ final class LogAnalysisStore {
     }
 
     /** Stores the result within a {@link #updateAtomically}, replacing any result of an interrupted attempt. */
-    AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
+    AnalysisMetadata.Outcome putResult(
+            String id, String fingerprint, LogAnalysisAttempt.Result result, Set<String> files) {
         byte[] report = compress(storedForm(result.report()));
-        byte[] comparisonInput = compress(result.comparisonInput());
+        byte[] comparisonInput =
+                compress(SnakeCaseJson.object(result.comparisonInput()).putPOJO(FILES_FIELD, files));
         long offset = results.publishAll(List.of(
                         NewEvent.of(report).key(id),
                         // The key suffix "/inventory" marks the event that holds the comparison input.
@@ -268,6 +276,28 @@ final class LogAnalysisStore {
 
     AnalysisComparisonInput readComparisonInput(AnalysisMetadata.Outcome outcome) {
         return readCompressed(outcome.offset() + 1, AnalysisComparisonInput.class);
+    }
+
+    /** Whether an analysis is about a file, has read it, or may be reading it. */
+    boolean mayQuote(AnalysisMetadata analysis, UploadedFileMetadata file) {
+        LogAnalysisScope scope = analysis.scope();
+        if (!scope.file().isEmpty() || !scope.room().isEmpty()) {
+            return scope.file().equals(file.id());
+        }
+        AnalysisMetadata.Outcome outcome = analysis.state().outcome();
+        if (outcome == null) {
+            return analysis.status().equals(AnalysisMetadata.RUNNING);
+        }
+        if (analysis.state().endedMs() < file.createdMillis()) {
+            return false;
+        }
+        // Results of earlier versions do not list their files, and an interrupted removal leaves no result.
+        JsonNode files = StorageCalls.find(
+                        ErrorCode.EVENT_NOT_FOUND, () -> readCompressed(outcome.offset() + 1, JsonNode.class))
+                .orElseGet(SnakeCaseJson::object)
+                .path(FILES_FIELD);
+        return files.isMissingNode()
+                || files.valueStream().anyMatch(id -> id.asText().equals(file.id()));
     }
 
     private static byte[] compress(Object value) {

@@ -21,11 +21,14 @@ import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.descriptor.TicketDescriptors;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -63,7 +66,8 @@ public final class LogTicketCommands {
         // Check for a duplicate before reading evidence, so that a retry succeeds even if the analysis was deleted.
         Optional<ObjectNode> duplicate = findDuplicate(request, ticket);
         if (duplicate.isEmpty()) {
-            ObjectNode json = SnakeCaseJson.object(ticket).set("evidence", evidence(request, ticket));
+            ObjectNode json = SnakeCaseJson.object(ticket)
+                    .set("evidence", evidence(request.project(), ticket.analysis(), ticket.patterns()));
             synchronized (this) {
                 duplicate = findDuplicate(request, ticket);
                 if (duplicate.isEmpty()) {
@@ -121,19 +125,47 @@ public final class LogTicketCommands {
         return existing.map(LogTicketCommands::json);
     }
 
-    private ObjectNode evidence(ExtensionRequest request, Ticket ticket) {
-        AnalysisPromptContext context = ticket.analysis().isEmpty()
-                ? AnalysisPromptContext.ofCurrentPatterns(store, request.project())
-                : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
+    /**
+     * Copies the evidence again, from the analysis and the patterns that remain, for the tickets that were created since a
+     * removed file was uploaded.
+     */
+    public synchronized void removeEvidenceOf(UploadedFileMetadata file) {
+        LogProjectRooms rooms = store.rooms(file.project());
+        StoredPatternReader stored = new StoredPatternReader(rooms);
+        for (RoomEvent<byte[]> event : rooms.tickets().scan().toList()) {
+            Ticket ticket = ticket(event);
+            if (ticket.createdMs() >= file.createdMillis()) {
+                List<String> patterns = ticket.patterns().stream()
+                        .filter(id -> stored.find(id).isPresent())
+                        .toList();
+                ObjectNode evidence;
+                try {
+                    evidence = evidence(file.project(), ticket.analysis(), patterns);
+                } catch (SynapException e) {
+                    if (e.code() != ErrorCode.ANALYSIS_NOT_FOUND) {
+                        throw e;
+                    }
+                    evidence = evidence(file.project(), "", patterns);
+                }
+                rooms.tickets().durable().put(ticket.id(), json(event).set("evidence", evidence));
+            }
+        }
+    }
+
+    /** @param analysis an analysis id, or empty */
+    private ObjectNode evidence(String project, String analysis, List<String> patterns) {
+        AnalysisPromptContext context = analysis.isEmpty()
+                ? AnalysisPromptContext.ofCurrentPatterns(store, project)
+                : AnalysisPromptContext.of(store, project, analysis);
         TextRedactor redaction = store.newRedactor();
-        ObjectNode linked = SnakeCaseJson.object()
-                .set("linked_patterns", context.redactedPatternsJson(ticket.patterns(), redaction));
+        ObjectNode linked =
+                SnakeCaseJson.object().set("linked_patterns", context.redactedPatternsJson(patterns, redaction));
         // The large budget fits all patterns, while the standard tier truncates their strings.
         ObjectNode evidence = TokenBudget.of(
                         linked, OutputDetailLevel.STANDARD, OutputDetailLevel.FULL.tokensMax(), "", null)
                 .json()
                 .withObjectProperty("data");
-        return ticket.analysis().isEmpty()
+        return analysis.isEmpty()
                 ? evidence
                 : evidence.setAll(context.evidenceWithinBudget(OutputDetailLevel.STANDARD.tokensMax(), redaction));
     }

@@ -1,13 +1,17 @@
 package io.synap.logs.export.share;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.Grantor;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A share link as it is stored. Immutable.
  *
  * @param passwordHash empty if it needs no password
+ * @param grantor null in a link of version 1.2 or earlier
  * @param maxViews 0 for no limit
  * @param viewedMs the time of the last view; 0 for none
  * @param revokedMs 0 if it is not revoked
@@ -21,6 +25,7 @@ record ShareLink(
         String passwordHash,
         boolean redacted,
         String createdBy,
+        @Nullable Grantor grantor,
         long createdMs,
         long expiresMs,
         long maxViews,
@@ -29,19 +34,25 @@ record ShareLink(
         long revokedMs) {
     enum Status implements LowerCaseEnum {
         ACTIVE,
+        SUSPENDED,
         EXPIRED,
         USED_UP,
         REVOKED
     }
 
-    Status status(long now) {
+    Status status(long now, GrantorCheck grantors) {
         if (revokedMs != 0) {
             return Status.REVOKED;
         }
         if (isUsedUp()) {
             return Status.USED_UP;
         }
-        return now < expiresMs ? Status.ACTIVE : Status.EXPIRED;
+        if (now >= expiresMs) {
+            return Status.EXPIRED;
+        }
+        return grantors.mayRead(grantor == null ? Grantor.ofAccount(createdBy, createdMs) : grantor, project)
+                ? Status.ACTIVE
+                : Status.SUSPENDED;
     }
 
     private boolean isUsedUp() {
@@ -75,6 +86,7 @@ record ShareLink(
                 passwordHash,
                 redacted,
                 createdBy,
+                grantor,
                 createdMs,
                 expiresMs,
                 maxViews,
@@ -84,13 +96,13 @@ record ShareLink(
     }
 
     /** Returns the link's API representation for project members, without the token and password hashes. */
-    ObjectNode toJson(long now) {
+    ObjectNode toJson(long now, GrantorCheck grantors) {
         return SnakeCaseJson.object()
                 .put("id", id)
                 .put("project", project)
                 .put("analysis_id", analysisId)
                 .put("name", name)
-                .put("status", status(now).text())
+                .put("status", status(now, grantors).text())
                 .put("has_password", hasPassword())
                 .put("redact", redacted)
                 .put("views", views)

@@ -11,6 +11,7 @@ import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.extension.text.LowerCaseEnum;
@@ -41,14 +42,17 @@ public final class ShareLinkCommands {
     private final LogProjectStore store;
     private final PublicLinkSettings settings;
     private final ShareLinkStore links;
+    private final GrantorCheck grantors;
     private final ShareLinkViewHandler.Dependencies dependencies;
 
-    public ShareLinkCommands(LogProjectStore store, ReportExporter exporter, SharePasswordHasher passwordHasher) {
+    public ShareLinkCommands(
+            LogProjectStore store, ReportExporter exporter, SharePasswordHasher passwordHasher, GrantorCheck grantors) {
+        this.grantors = grantors;
         this.store = store;
         this.settings = store.settings().links();
-        this.links = new ShareLinkStore(store);
+        this.links = new ShareLinkStore(store, grantors);
         this.dependencies = new ShareLinkViewHandler.Dependencies(
-                store, links, new ShareLinkRateLimiter(store.clock()), passwordHasher, exporter);
+                store, links, grantors, new ShareLinkRateLimiter(store.clock()), passwordHasher, exporter);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -71,14 +75,14 @@ public final class ShareLinkCommands {
                         + " it for another link");
     }
 
-    private static ListQuerySchema<ShareLink> listSchema(LongSupplier now) {
+    private ListQuerySchema<ShareLink> listSchema(LongSupplier now) {
         return ListQuerySchema.of("id", ShareLink::id)
                 .text("analysis_id", ShareLink::analysisId)
                 .text("name", ShareLink::name)
                 .orderedEnum(
                         "status",
                         LowerCaseEnum.texts(ShareLink.Status.values()),
-                        link -> link.status(now.getAsLong()).text())
+                        link -> link.status(now.getAsLong(), grantors).text())
                 .text("created_by", ShareLink::createdBy)
                 .integer("views", ShareLink::views)
                 .time("created_ms", ShareLink::createdMs)
@@ -108,6 +112,7 @@ public final class ShareLinkCommands {
                 passwordHash,
                 redacted,
                 request.caller().user(),
+                request.caller().grantor(),
                 now,
                 now + ttlMillis,
                 maxViews,
@@ -117,10 +122,10 @@ public final class ShareLinkCommands {
         links.add(link);
         Map<String, String> details = new HashMap<>(auditDetails(link));
         Stream.of("expires_ms", "max_views", "has_password", "redact")
-                .forEach(
-                        field -> details.put(field, link.toJson(now).path(field).asText("")));
+                .forEach(field -> details.put(
+                        field, link.toJson(now, grantors).path(field).asText("")));
         request.caller().audit("share.created", details);
-        return ExtensionReply.of(link.toJson(now).put("url", request.publicUrl(settings, token.path())));
+        return ExtensionReply.of(link.toJson(now, grantors).put("url", request.publicUrl(settings, token.path())));
     }
 
     private long ttlMillis(ExtensionRequest request) {
@@ -162,7 +167,7 @@ public final class ShareLinkCommands {
     private ExtensionReply list(ExtensionRequest request) {
         long now = store.nowMillis();
         String project = store.projectId(request);
-        return listSchema(() -> now).query(request, links.list(project), link -> link.toJson(now));
+        return listSchema(() -> now).query(request, links.list(project), link -> link.toJson(now, grantors));
     }
 
     /**
@@ -179,7 +184,7 @@ public final class ShareLinkCommands {
                         "the project has no share link '" + TextTruncation.abridge(request.text(ID), 64)
                                 + "'; its list shows the ids"));
         request.caller().audit("share.revoked", auditDetails(link));
-        return ExtensionReply.of(link.toJson(now));
+        return ExtensionReply.of(link.toJson(now, grantors));
     }
 
     private ExtensionReply open(ExtensionRequest request) throws IOException {

@@ -1,5 +1,6 @@
 package io.synap.logs.export.share;
 
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectMetadataStore;
@@ -31,9 +32,11 @@ final class ShareLinkStore {
             new ProjectMetadataStore.Kind<>("share", ShareLink.class);
 
     private final LogProjectStore store;
+    private final GrantorCheck grantors;
     private final ProjectMetadataStore metadata;
 
-    ShareLinkStore(LogProjectStore store) {
+    ShareLinkStore(LogProjectStore store, GrantorCheck grantors) {
+        this.grantors = grantors;
         this.store = store;
         this.metadata = new ProjectMetadataStore(store.client(), ReservedNames.PREFIX + "shares");
     }
@@ -77,7 +80,7 @@ final class ShareLinkStore {
         if (links.size() >= max) {
             long now = store.nowMillis();
             remove(links.stream()
-                    .filter(link -> link.status(now) != ShareLink.Status.ACTIVE)
+                    .filter(link -> link.status(now, grantors) != ShareLink.Status.ACTIVE)
                     .min(Comparator.comparingLong(ShareLink::endMs))
                     .orElseThrow(() -> new SynapException(
                             ErrorCode.LIMIT_REACHED,

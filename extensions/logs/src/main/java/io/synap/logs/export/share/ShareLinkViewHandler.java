@@ -7,6 +7,7 @@ import static io.synap.logs.descriptor.ShareLinkDescriptors.TOKEN;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.command.RetryAfterException;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.report.CompletedAnalysis;
@@ -35,6 +36,7 @@ final class ShareLinkViewHandler {
     record Dependencies(
             LogProjectStore store,
             ShareLinkStore links,
+            GrantorCheck grantors,
             ShareLinkRateLimiter rateLimiter,
             SharePasswordHasher passwordHasher,
             ReportExporter exporter) {}
@@ -114,9 +116,10 @@ final class ShareLinkViewHandler {
     }
 
     private void requireActive(ShareLink link) {
-        ShareLink.Status status = link.status(dependencies.store().clock().millis());
+        ShareLink.Status status = link.status(dependencies.store().clock().millis(), dependencies.grantors());
         String inactiveReason = switch (status) {
             case ACTIVE -> "";
+            case SUSPENDED -> "the creator of the link no longer has access to its report";
             case EXPIRED -> "the link expired on " + ShareLinkPages.formatTime(link.expiresMs());
             case USED_UP -> "the link has reached its view limit";
             case REVOKED -> "the link was revoked";

@@ -38,7 +38,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -71,6 +73,8 @@ public final class FileUploadCommands {
     /** The running uploads by file id. Updated together with the metadata store. */
     private final Map<String, LogFileUpload> activeUploads = new ConcurrentHashMap<>();
 
+    private final List<Consumer<UploadedFileMetadata>> removalListeners = new CopyOnWriteArrayList<>();
+
     /** @param isPrimary whether this server is the primary, and therefore runs all active uploads */
     public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
         this.store = store;
@@ -85,6 +89,14 @@ public final class FileUploadCommands {
         handlers.add(FileUploadDescriptors.LIST_FILES, this::list);
         handlers.add(FileUploadDescriptors.GET_FILE, this::get);
         handlers.add(FileUploadDescriptors.DELETE_FILE, this::delete);
+    }
+
+    /**
+     * Adds a listener that removes the data derived from a hard-deleted file. It runs after the patterns are rebuilt, and
+     * must be idempotent.
+     */
+    public void addRemovalListener(Consumer<UploadedFileMetadata> listener) {
+        removalListeners.add(listener);
     }
 
     /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */
@@ -344,25 +356,38 @@ public final class FileUploadCommands {
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + id + "'"));
     }
 
+    /** Returns whether the worker has removed the file's records, and has rebuilt the patterns without them, in time. */
+    private static boolean purge(LogProjectRooms rooms, String id) {
+        long deadlineNanos = System.nanoTime() + PURGE_WAIT.toNanos();
+        return rooms.sendControlMessageAndWait(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT)
+                && rooms.awaitCheckpoint(
+                                        checkpoint -> checkpoint.remineOffset() < 0,
+                                        Duration.ofNanos(deadlineNanos - System.nanoTime()))
+                                .remineOffset()
+                        < 0;
+    }
+
     private ExtensionReply delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         LogProjectRooms rooms = store.rooms(request.project());
-        String id = metadata.exclusively(() -> {
-            UploadedFileMetadata file = requireFile(request, hard);
-            if (file.deletedMillis() == 0) {
+        UploadedFileMetadata file = metadata.exclusively(() -> {
+            UploadedFileMetadata stored = requireFile(request, hard);
+            if (stored.deletedMillis() == 0) {
                 metadata.put(
                         UploadedFileMetadata.KIND,
-                        file.project(),
-                        file.id(),
-                        file.withDeletedMillis(store.nowMillis()));
+                        stored.project(),
+                        stored.id(),
+                        stored.withDeletedMillis(store.nowMillis()));
             }
-            return file.id();
+            return stored;
         });
+        String id = file.id();
         Optional.ofNullable(activeUploads.get(id)).ifPresent(LogFileUpload::cancel);
-        // The soft-deleted metadata entry hides the records until the worker has purged them.
-        boolean removed = hard
-                && rooms.sendControlMessageAndWait(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        // The soft-deleted metadata entry hides the records until the worker has purged them. It goes last, so that the
+        // request can be repeated after a timeout or a crash.
+        boolean removed = hard && purge(rooms, id);
         if (removed) {
+            removalListeners.forEach(listener -> listener.accept(file));
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }
         return ExtensionReply.of(

@@ -291,6 +291,44 @@ public final class LogPatternRegistry {
         }
     }
 
+    /** Returns the edited patterns that may have counted an entry which was received at or after this time. */
+    public List<Long> editedPatternsUsedSince(long millis) {
+        return trackedPatterns.all().stream()
+                .filter(PatternRegistryEntry::isEdited)
+                // The entries of a split pattern count in its children.
+                .filter(entry ->
+                        entry.splitPosition() >= 0 || entry.statistics().hasReceivedSince(millis))
+                .map(entry -> entry.id)
+                .toList();
+    }
+
+    /**
+     * Removes those of the edited patterns that have no entries and no children. Adds at most 400 patterns to
+     * {@link #changedCount}.
+     */
+    public void removeUnused(Set<Long> ids) {
+        List<LogPattern> victims = new ArrayList<>();
+        // The removal of its last child leaves a split pattern unused.
+        for (boolean hasRemoved = true; hasRemoved; ) {
+            hasRemoved = false;
+            for (long id : ids) {
+                PatternRegistryEntry entry = trackedPatterns.get(id);
+                if (entry != null
+                        && entry.count() == 0
+                        && trackedPatterns.splitChildren(entry).isEmpty()) {
+                    new PatternEditor(trackedPatterns).remove(entry);
+                    if (entry.pattern != null) {
+                        victims.add(entry.pattern);
+                    }
+                    hasRemoved = true;
+                }
+            }
+        }
+        if (!victims.isEmpty()) {
+            miner.evictAndRebuildIndexes(victims);
+        }
+    }
+
     /** The size that {@link Changes#changed} would have. */
     public int changedCount() {
         return trackedPatterns.changedCount();

@@ -58,6 +58,25 @@ final class PatternEditor {
         }
     }
 
+    /** Removes a pattern. If it is a part of a merged pattern, the other parts keep that pattern's id and edits. */
+    void remove(PatternRegistryEntry removed) {
+        List<PatternRegistryEntry> others = new ArrayList<>(parts(removed));
+        others.remove(removed);
+        if (!others.isEmpty()) {
+            PatternRegistryEntry first = find(removed.overrides().mergedInto());
+            if (first.equals(removed)) {
+                first = others.getFirst();
+                applyOverrides(Map.of(first, removed.overrides()));
+                first.addFormerId(removed.id);
+            }
+            String template = TokenizedTemplate.commonTemplate(
+                    others.stream().map(PatternRegistryEntry::tokenizedTemplate).toList());
+            boolean staysMerged = others.size() > 1;
+            setMergeTarget(others, staysMerged ? SmallHashSets.toId(first.id) : "", staysMerged ? template : "");
+        }
+        trackedPatterns.remove(removed);
+    }
+
     /** The tracked pattern with this id or former id; for a part of a merged pattern, its first part. */
     private PatternRegistryEntry find(String id) {
         long hash = SmallHashSets.ofId(StoredPatternReader.checkId(id));

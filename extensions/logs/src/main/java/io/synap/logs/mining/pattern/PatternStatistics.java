@@ -164,6 +164,7 @@ final class PatternStatistics {
             levelCounts[i] += other.levelCounts[i];
         }
         timeline.addAll(other.timeline);
+        exampleMinute = Math.max(exampleMinute, other.exampleMinute);
         other.examples.reversed().forEach(this::addExample);
     }
 
@@ -175,6 +176,11 @@ final class PatternStatistics {
             getOrAddVariable(Long.numberOfTrailingZeros(remainingPositions)).addAll(variable);
             remainingPositions &= remainingPositions - 1;
         }
+    }
+
+    /** Whether an entry may have been received at or after this time. Each minute with an entry yields an example. */
+    boolean hasReceivedSince(long millis) {
+        return exampleMinute >= millis / MINUTE_MILLIS;
     }
 
     long count() {

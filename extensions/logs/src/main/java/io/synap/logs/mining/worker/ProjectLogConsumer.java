@@ -118,6 +118,9 @@ final class ProjectLogConsumer {
     /** The stream id at which re-mining stops, exclusive. */
     private String remineEndStreamId;
 
+    /** See {@link MiningCheckpoint#purgedPatterns}. */
+    private final Set<Long> purgedPatterns;
+
     private long evictedPatterns;
     /** The stream id of the last input event that this consumer processed; empty before the first. */
     private String lastProcessedStreamId = "";
@@ -154,6 +157,7 @@ final class ProjectLogConsumer {
         controlOffset = last.controlOffset();
         remineOffset = last.remineOffset();
         remineEndStreamId = last.remineEnd();
+        purgedPatterns = new HashSet<>(last.purgedPatterns());
         evictedPatterns = last.evictedPatterns();
     }
 
@@ -389,11 +393,7 @@ final class ProjectLogConsumer {
         byte[] data = event.data().orElse(new byte[0]);
         switch (control) {
             case EDIT -> applyEditOrRecordRefusal(data, event.offset());
-            case REMINE -> {
-                patterns.resetForRemining();
-                remineOffset = 0;
-                remineEndStreamId = event.streamId();
-            }
+            case REMINE -> startRemining(event.streamId());
             case FORGET_SOURCE -> removeSource(new String(data, UTF_8));
             case PURGE_SOURCE -> purge(new String(data, UTF_8), event);
         }
@@ -416,12 +416,12 @@ final class ProjectLogConsumer {
     }
 
     /**
-     * Purges a source's records. The request fails if events are unreadable, because they may belong to the source, and
+     * Purges a source's records, and rebuilds the patterns, whose templates, examples and values quote them. The request fails if events are unreadable, because they may belong to the source, and
      * retrying here would block the input.
      */
     private void purge(String source, RoomEvent<byte[]> request) {
         if (!StorageCalls.runIgnoring(
-                ErrorCode.HISTORY_UNREADABLE, () -> removeRecordsBefore(source, request.streamId()))) {
+                ErrorCode.HISTORY_UNREADABLE, () -> removeRecordsAndRemine(source, request.streamId()))) {
             recordRefusal(
                     request.offset(),
                     ErrorCode.HISTORY_UNREADABLE,
@@ -429,17 +429,31 @@ final class ProjectLogConsumer {
         }
     }
 
-    private void removeRecordsBefore(String source, String beforeId) {
+    private void removeRecordsAndRemine(String source, String beforeId) {
         LogSourceParseState parseState = sources.get(source);
-        From start = parseState == null
-                ? From.first()
-                : From.streamId(parseState.progress().firstMillis() + "-0");
-        rooms.records()
-                .events(start)
+        long firstMillis = parseState == null ? 0 : parseState.progress().firstMillis();
+        boolean wasMined = parseState != null;
+        Iterator<RoomEvent<byte[]>> events = rooms.records()
+                .events(parseState == null ? From.first() : From.streamId(firstMillis + "-0"))
                 .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
-                .forEach(event -> rooms.records().removeIfPresent(event.offset()));
+                .iterator();
+        while (events.hasNext()) {
+            wasMined |= rooms.records().removeIfPresent(events.next().offset());
+        }
         removeSource(source);
+        // A repeated request must not restart the re-mining for which it waits.
+        if (wasMined) {
+            // During re-mining, the statistics do not yet show which patterns the source has used.
+            purgedPatterns.addAll(patterns.editedPatternsUsedSince(remineOffset < 0 ? firstMillis : 0));
+            startRemining(beforeId);
+        }
+    }
+
+    private void startRemining(String endStreamId) {
+        patterns.resetForRemining();
+        remineOffset = 0;
+        remineEndStreamId = endStreamId;
     }
 
     private void removeSource(String source) {
@@ -489,6 +503,9 @@ final class ProjectLogConsumer {
             markDirty();
         }
         if (!hasMore) {
+            commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
+            patterns.removeUnused(purgedPatterns);
+            purgedPatterns.clear();
             remineOffset = -1;
             markDirty();
             commit();
@@ -550,6 +567,7 @@ final class ProjectLogConsumer {
                 controlOffset,
                 remineOffset,
                 remineEndStreamId,
+                purgedPatterns,
                 total.lines,
                 total.entries,
                 total.bytes,

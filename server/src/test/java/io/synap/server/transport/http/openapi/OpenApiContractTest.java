@@ -7,6 +7,7 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.MockHttpServer;
@@ -398,8 +399,15 @@ final class OpenApiContractTest {
         return response;
     }
 
+    private String newToken() {
+        return server.accounts().issueScopedToken(ClientIdentity.OPEN, "", "visitor", List.of(), 60);
+    }
+
     private Response send(String address, String key, Request request) {
-        Response response = client.send(address, key, request);
+        boolean needsToken = address.equals(main)
+                && key.equals(KEY)
+                && request.route().template().endsWith("/auth/logout");
+        Response response = client.send(address, needsToken ? newToken() : key, request);
         List<String> differences =
                 new ArrayList<>(document.differences(request.route(), response.status(), response.body()));
         if (canonical.has(request.route())) {
