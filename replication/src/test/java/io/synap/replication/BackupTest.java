@@ -1,8 +1,10 @@
 package io.synap.replication;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
@@ -11,6 +13,7 @@ import io.synap.replication.doctor.BackupInventoryFile;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistory;
@@ -59,6 +62,43 @@ final class BackupTest {
             assertThat(node.state().operations(9)).isEqualTo(100);
             assertThat(node.persistence().history().id()).isNotEqualTo(original.id());
             assertThat(node.persistence().manifest().manifest().histories()).contains(original);
+        }
+    }
+
+    /** Whether a log segment of the backup has this text. */
+    private boolean backupLogContains(String text) throws IOException {
+        for (long segment : WalSegmentNames.list(files, TARGET)) {
+            try (FileHandle file = files.openForReading(WalSegmentNames.path(TARGET, segment));
+                    FileIoBuffer buffer = new FileIoBuffer(file.size())) {
+                int count = (int) file.read(0, buffer.address(), file.size());
+                if (new String(RawMemory.toArray(buffer.address(), count), ISO_8859_1).contains(text)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void backupHasNoLogFromBeforeItsSnapshot(boolean isOnline) throws IOException {
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            node.setBoth(1, 9, "before the snapshot", new byte[5]);
+            var _ = node.persistence().snapshots().requestSnapshot().join();
+            node.setBoth(1, 9, "after the snapshot", new byte[5]);
+            if (isOnline) {
+                var _ = BackupCreator.create(node.persistence(), files, TARGET);
+            }
+        }
+        if (!isOnline) {
+            var _ = BackupCreator.create(TestNode.DIRECTORY, files, TARGET);
+        }
+
+        assertThat(backupLogContains("before the snapshot")).isFalse();
+        assertThat(backupLogContains("after the snapshot")).isEqualTo(!isOnline);
+        assertThat(restore().describe()).endsWith("verified");
+        try (TestNode node = new TestNode(RESTORED, files, TestNode.options(FsyncPolicy.OS), 2)) {
+            assertThat(node.state().operations(9)).isEqualTo(2);
         }
     }
 

@@ -13,8 +13,12 @@ import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.log.WalEndState;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalScanResult;
+import io.synap.replication.log.WalScanner;
+import io.synap.replication.log.WalSnapshotTrimmer;
 import io.synap.replication.log.WalWatermark;
 import io.synap.replication.segment.LiveWalSegment;
 import io.synap.replication.segment.WalSegmentNames;
@@ -280,6 +284,9 @@ final class BackupCopyJob {
 
     /** The last step: writes the manifest, and verifies the copy. */
     BackupReport writeManifestAndVerify(StorageManifest manifest) throws IOException {
+        if (manifest.isCopy() && !manifest.snapshots().isEmpty()) {
+            removeLogBefore(manifest.snapshots().getFirst());
+        }
         files.syncDirectory(target);
         ManifestFile.write(files, target, manifest);
         IntegrityReport report = doctor(files).examineUnfinished(target);
@@ -293,6 +300,21 @@ final class BackupCopyJob {
         files.syncDirectory(target);
         String scope = isAppliedOnly ? "only applied writes" : "";
         return new BackupReport(target, content, fileCount, bytes, List.copyOf(warnings), isComplete(), scope);
+    }
+
+    /** Removes the operations that the snapshot contains. A damaged log stays as it is, for the verification to report. */
+    private void removeLogBefore(SnapshotInfo snapshot) throws IOException {
+        if (WalFiles.readSegmentStarts(files, target).stream()
+                .allMatch(segment -> snapshot.sequences().isWithin(segment.start()))) {
+            return;
+        }
+        WalScanResult scan =
+                new WalScanner(files, target, (_, _, _, _) -> {}).scan(WalSegmentNames.list(files, target));
+        boolean isIntact =
+                scan.endState() instanceof WalEndState.Closed || scan.endState() instanceof WalEndState.Unclosed;
+        if (isIntact && snapshot.sequences().isWithin(scan.sequences())) {
+            bytes -= WalSnapshotTrimmer.trim(files, target, snapshot.sequences());
+        }
     }
 
     /** Deletes the files of an unfinished copy if it has filled its disk, which may also be the server's disk. */

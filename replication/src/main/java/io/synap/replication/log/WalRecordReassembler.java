@@ -114,7 +114,7 @@ public final class WalRecordReassembler implements Closeable {
     }
 
     /** Fills the builder with the record's unapplied operations, and returns whether there are any. */
-    private static boolean readNewOperations(
+    static boolean readNewOperations(
             long recordAddress, long length, WalRecordBuilder target, IntToLongFunction appliedSequence)
             throws IOException {
         int count = WalRecordFormat.partCount(recordAddress);
