@@ -38,6 +38,7 @@ final class ServerPowerCutTest {
     /** Patterns of the writing commands that log no operation in this test, with the reason. */
     private static final Map<String, String> STORE_NOTHING = Map.of(
             "script.(script|load|exists|flush|kill)", "the script cache is only in memory",
+            "auth.logout", "it needs a token, and then writes the same kind of record as auth.disconnect",
             "queue.subscribe", "its deliveries are events, and not its reply",
             "logs.bulk_info|logs.test_ai|replay.send", "it only answers a probe, or calls another server",
             "logs.(redrive|purge_dead)_notifications",
