@@ -7,6 +7,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -370,10 +371,11 @@ final class RaftLogSegment {
      * may have ended before the fsync, or after a failed fsync, whose pages Linux marks as clean.
      */
     private void rewriteAndSync(int intactBytes, int fileBytes) throws IOException {
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
+                AsynchronousFileChannel syncs = FullFsync.open(path)) {
             file.write(bytes, 0, Math.min(intactBytes, fileBytes));
             file.setLength(fileBytes);
-            file.getFD().sync();
+            syncs.force(true);
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -60,6 +61,8 @@ final class RaftWatermark implements Closeable {
     /** A RandomAccessFile, because an interrupt of any writing thread would close a FileChannel. */
     private final RandomAccessFile file;
 
+    private final AsynchronousFileChannel syncChannel;
+
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /**
@@ -81,6 +84,7 @@ final class RaftWatermark implements Closeable {
     RaftWatermark(Path folder) throws IOException {
         state = read(folder);
         file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw");
+        syncChannel = FullFsync.open(folder.resolve(NAME));
     }
 
     /**
@@ -103,9 +107,10 @@ final class RaftWatermark implements Closeable {
 
     /** Replaces the content durably. Ratis must not be running. */
     static void store(Path folder, State state) throws IOException {
-        try (RandomAccessFile file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw")) {
+        try (RandomAccessFile file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw");
+                AsynchronousFileChannel syncs = FullFsync.open(folder.resolve(NAME))) {
             file.write(encode(state));
-            file.getFD().sync();
+            syncs.force(true);
         }
     }
 
@@ -175,7 +180,7 @@ final class RaftWatermark implements Closeable {
         synchronized (syncLock) {
             State written = state;
             if (closed.getCount() > 0 && written != synced) {
-                file.getFD().sync();
+                syncChannel.force(true);
                 synced = written;
             }
         }
@@ -202,7 +207,8 @@ final class RaftWatermark implements Closeable {
     public void close() throws IOException {
         synchronized (syncLock) {
             synchronized (this) {
-                try (file) {
+                try (file;
+                        syncChannel) {
                     sync();
                 } finally {
                     closed.countDown();

@@ -86,6 +86,9 @@ final class JavaLintRules extends TreeScanner<Void, Void> {
         if (advice == null && member.getIdentifier().contentEquals("printStackTrace")) {
             advice = "log it, with a sentence that says what failed";
         }
+        if (advice == null && member.getIdentifier().contentEquals("getFD")) {
+            advice = "sync with a channel's force, because only that flushes the drive's cache on macOS";
+        }
         if (advice == null && !mayUseConsole()) {
             advice = BANNED_CONSOLE.get(name);
         }
