@@ -7,6 +7,7 @@ import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.server.cluster.sharding.ShardGroupScope;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tiering.LostEventLocator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,13 +36,17 @@ final class DoctorCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Path directory = options.load().persistence().dir().toAbsolutePath().normalize();
+        SynapConfig config = options.load();
+        Path directory = config.persistence().dir().toAbsolutePath().normalize();
         if (Files.isDirectory(directory) && isEmpty(directory)) {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ServerExitCodes.OK;
         }
         FileStore files = new DiskFileStore();
         if (!ClusterBackup.exists(files, directory)) {
+            if (Files.isDirectory(directory)) {
+                SlowDiskNote.measure(config).ifPresent(note -> System.out.println("NOTE    " + note));
+            }
             return exitCodeOf(examine(directory));
         }
         ClusterBackup backup = ClusterBackup.read(files, directory);

@@ -54,6 +54,8 @@ final class RunServerCommand implements Callable<Integer> {
         // Register the handler first: an unhandled SIGHUP would kill the server while it loads its data.
         SighupHandler.install(this::running);
         CompilerThreadPriority.lowerIfConfigured();
+        String diskNote =
+                SlowDiskNote.measure(loaded.config()).map(note -> "; " + note).orElse("");
         SynapServer server = start(loaded);
         running = server;
         RetainedHeapLimit.watch(server.isClusterMember(), RequestHeapBudget.GLOBAL::reservedBytes);
@@ -62,7 +64,7 @@ final class RunServerCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(hook);
         LoggingSetup.started();
         long uptimeMillis = ManagementFactory.getRuntimeMXBean().getUptime();
-        System.out.println(server.describe() + " in " + uptimeMillis + " ms");
+        System.out.println(server.describe() + " in " + uptimeMillis + " ms" + diskNote);
         if (server.httpPort() != 0
                 && loaded.config().logging().format() != LogFormat.JSON
                 && StandardStream.OUT.isTerminal(System.getenv())) {
