@@ -34,7 +34,9 @@ final class DemoCommand implements Callable<Integer> {
             "persistence.segment_bytes=8mb",
             "persistence.snapshot.log_bytes=32mb",
             "resp.slowlog_slower_than_micros=200",
-            "monitor.windows.grace_minutes=30");
+            "monitor.windows.grace_minutes=30",
+            // The demo's data is temporary.
+            "persistence.fsync=os");
 
     /** The shop has users, which would otherwise make the console ask for a password. */
     private static final List<String> LOOPBACK_SETTINGS = List.of("auth.enabled=false");

@@ -153,11 +153,9 @@ final class RollupStore {
 
     /** Removes the windows that this commit has sealed from the room of open windows. */
     private void removeSealed(RollupCheckpoint previous, RollupCheckpoint next, long checkpointOffset) {
-        for (RollupCheckpoint.Open window : previous.open()) {
-            if (window.span().endMs() <= next.sealedMs()) {
-                openWindowRoom.removeIfPresent(window.offset());
-            }
-        }
+        openWindowRoom.removeAllPresent(previous.open().stream()
+                .filter(window -> window.span().endMs() <= next.sealedMs())
+                .map(RollupCheckpoint.Open::offset));
         // Also trim sealed windows left behind by a crash.
         long first = next.open().stream()
                 .mapToLong(RollupCheckpoint.Open::offset)

@@ -13,6 +13,7 @@ import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
+import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -28,6 +30,8 @@ import java.util.stream.Stream;
  * Immutable, thread-safe.
  */
 public sealed class RoomHandle permits CompactedTable {
+    private static final int REMOVALS_IN_FLIGHT_MAX = 512;
+
     private static final int PAGE_EVENTS = 200;
 
     final SynapClient client;
@@ -170,6 +174,14 @@ public sealed class RoomHandle permits CompactedTable {
     /** Returns false if the event does not exist. */
     public boolean removeIfPresent(long offset) {
         return StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> remove(offset));
+    }
+
+    /** Removes the events that still exist, and returns their number. The removals are pipelined to share fsyncs. */
+    public long removeAllPresent(Stream<Long> offsets) {
+        return offsets.gather(Gatherers.windowFixed(REMOVALS_IN_FLIGHT_MAX))
+                .flatMap(batch -> batch.stream().map(this::removeAsync).toList().stream())
+                .filter(removal -> StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal)))
+                .count();
     }
 
     /** Removes an event without blocking, so that removals can be pipelined. */

@@ -10,6 +10,7 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Caller;
@@ -22,6 +23,7 @@ import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
@@ -100,7 +102,7 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
         int loggedBytes = value.length + RECORD_OVERHEAD_BYTES;
         return switch (family) {
             case "kv" -> {
-                keys.forEach(key -> kv.set(key, value));
+                keys.stream().map(key -> kv.async().set(key, value)).toList().forEach(Caller::await);
                 yield List.of(
                         new Operation("kv.set", loggedBytes, _ -> i -> kv.set(key(i), value)),
                         new Operation(
@@ -113,7 +115,7 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
             }
             case "stream" -> {
                 rooms.create(resourceName, RoomSettings.unchanged().keepBytes(ROOM_BYTES));
-                IntStream.range(0, PAGE_EVENTS).forEach(_ -> rooms.publish(resourceName, value));
+                var _ = rooms.publishAll(resourceName, Collections.nCopies(PAGE_EVENTS, NewEvent.of(value)));
                 ReadOptions page = ReadOptions.from(From.first()).limit(PAGE_EVENTS);
                 yield List.of(
                         new Operation("stream.publish", loggedBytes, _ -> _ -> rooms.publish(resourceName, value)),

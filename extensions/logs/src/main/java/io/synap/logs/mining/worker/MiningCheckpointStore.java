@@ -4,19 +4,15 @@ import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.RoomEvent;
-import io.synap.client.transport.Caller;
-import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.MiningCheckpoint;
-import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -52,8 +48,6 @@ final class MiningCheckpointStore {
      * keeps the checkpoint small after a mass eviction.
      */
     private static final int SINGLE_OFFSETS_MAX = 256;
-
-    private static final int REMOVAL_BATCH_SIZE = 512;
 
     private record Change(String key, NewEvent<byte[]> event) {}
 
@@ -190,17 +184,9 @@ final class MiningCheckpointStore {
 
     /** Deletes obsolete events. The next checkpoint lists again any that a crash leaves behind. */
     private void removeObsolete() {
-        for (int from = 0; from < obsoleteOffsets.size(); from += REMOVAL_BATCH_SIZE) {
-            List<CompletionStage<Void>> removals =
-                    obsoleteOffsets.subList(from, Math.min(obsoleteOffsets.size(), from + REMOVAL_BATCH_SIZE)).stream()
-                            .map(rooms.state()::removeAsync)
-                            .toList();
-            for (CompletionStage<Void> removal : removals) {
-                // The event is already gone if the pattern was learned again, because an append replaces the event with
-                // the same key.
-                StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal));
-            }
-        }
+        // An event is already gone if its pattern was learned again, because an append replaces the event with the same
+        // key.
+        rooms.state().removeAllPresent(obsoleteOffsets.stream());
         obsoleteOffsets.clear();
     }
 }

@@ -432,18 +432,15 @@ final class ProjectLogConsumer {
     private void removeRecordsAndRemine(String source, String beforeId) {
         LogSourceParseState parseState = sources.get(source);
         long firstMillis = parseState == null ? 0 : parseState.progress().firstMillis();
-        boolean wasMined = parseState != null;
-        Iterator<RoomEvent<byte[]>> events = rooms.records()
-                .events(parseState == null ? From.first() : From.streamId(firstMillis + "-0"))
-                .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
-                .filter(event -> RawLineBatch.sourceOf(event).equals(source))
-                .iterator();
-        while (events.hasNext()) {
-            wasMined |= rooms.records().removeIfPresent(events.next().offset());
-        }
+        long removedBatches = rooms.records()
+                .removeAllPresent(rooms.records()
+                        .events(parseState == null ? From.first() : From.streamId(firstMillis + "-0"))
+                        .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
+                        .filter(event -> RawLineBatch.sourceOf(event).equals(source))
+                        .map(RoomEvent::offset));
         removeSource(source);
         // A repeated request must not restart the re-mining for which it waits.
-        if (wasMined) {
+        if (parseState != null || removedBatches > 0) {
             // During re-mining, the statistics do not yet show which patterns the source has used.
             purgedPatterns.addAll(patterns.editedPatternsUsedSince(remineOffset < 0 ? firstMillis : 0));
             startRemining(beforeId);

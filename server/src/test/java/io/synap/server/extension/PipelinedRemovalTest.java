@@ -1,0 +1,39 @@
+package io.synap.server.extension;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomSettings;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.server.testkit.TestServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class PipelinedRemovalTest {
+    private static final int EVENTS = 1000;
+
+    @Test
+    void removalsOfAnExtensionShareFsyncsAndSkipAbsentEvents(@TempDir Path folder) throws IOException {
+        try (TestServer server = TestServer.start("persistence.dir=" + folder, "persistence.fsync=always");
+                SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
+            RoomHandle room = new RoomHandle(client, "r");
+            room.getOrCreate(RoomSettings.unchanged());
+            room.publishAll(Collections.nCopies(EVENTS, NewEvent.of(new byte[1])));
+            room.remove(7);
+            long before = server.persistence().log().syncCount();
+
+            long removed = room.removeAllPresent(LongStream.range(0, EVENTS).boxed());
+
+            assertThat(removed).isEqualTo(EVENTS - 1);
+            assertThat(room.scan()).isEmpty();
+            // Sequential removals take one fsync for each of the 999 events.
+            assertThat(server.persistence().log().syncCount() - before).isLessThan(EVENTS - 1);
+        }
+    }
+}
