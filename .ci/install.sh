@@ -105,7 +105,7 @@ install_peers() {
     # The console's tests prefer it. Ubuntu has no such package.
     if grep -qsx ID=debian /etc/os-release; then browsers+=(chromium-headless-shell); fi
     from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
-        python3-redis python3-celery python3-rq procps:ps
+        python3-redis python3-celery python3-rq procps:ps gcc:cc libc6-dev
     install_python
     from_npm tests/oidc
     install_jdk17

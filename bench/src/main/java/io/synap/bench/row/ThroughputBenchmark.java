@@ -84,7 +84,9 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
                 GeneratorCosts generator = generators.computeIfAbsent(work, _ -> new GeneratorCosts());
                 for (BenchServer server : env.inRoundOrder(round, servers)) {
                     long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
-                    generator.add(server.name(), 100 * measureSlice(env, server, work, count).generatorLoad());
+                    generator.add(
+                            server.name(),
+                            100 * measureSlice(env, server, work, count).generatorLoad());
                 }
             }
         }
@@ -146,7 +148,8 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
         if (work.writers() == 0) {
             return driver.run(port, work.operation(), work.pipeline(), count);
         }
-        ChildProcess writers = new RedisBenchmarkRunner(env.children(), work.writers()).startBackgroundLoad(port, "SET");
+        ChildProcess writers =
+                new RedisBenchmarkRunner(env.children(), work.writers()).startBackgroundLoad(port, "SET");
         try {
             double perSecond = driver.run(port, work.operation(), work.pipeline(), count);
             if (!writers.isAlive()) {

@@ -152,7 +152,8 @@ final class WalCommitTest {
     private boolean writesInline(OperationLog log) {
         AtomicReference<Thread> committer = new AtomicReference<>();
         long position = append(log);
-        log.onCommitted(committed -> committer.compareAndSet(null, committed >= position ? Thread.currentThread() : null));
+        log.onCommitted(
+                committed -> committer.compareAndSet(null, committed >= position ? Thread.currentThread() : null));
         log.endBatchOrWriteInline();
         awaitTrue(() -> log.committed() >= position);
         return Thread.currentThread().equals(committer.get());

@@ -98,8 +98,8 @@ final class StorageMetricsTest {
             disk.hold();
             try {
                 DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-                DataNode node = new DataNode(
-                        engine, nodePersistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
+                DataNode node =
+                        new DataNode(engine, nodePersistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
 
                 OperationBatch batch = new OperationBatch();
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));

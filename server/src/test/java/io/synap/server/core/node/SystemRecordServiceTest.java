@@ -55,8 +55,7 @@ final class SystemRecordServiceTest {
             NodePersistence persistence =
                     NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
-            DataNode node =
-                    new DataNode(engine, persistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
+            DataNode node = new DataNode(engine, persistence.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
             return new Server(engine, persistence, node);
         }
 

@@ -97,8 +97,7 @@ final class WalSpaceGuardTest {
                             ? LogCapacity.REMOVALS_ONLY
                             : method.invoke(persistence.log(), arguments));
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-            LateAttemptGuard guard = new DataNode(
-                            engine, full, budget, Clock.systemUTC(), new SplittableRandom(1))
+            LateAttemptGuard guard = new DataNode(engine, full, budget, Clock.systemUTC(), new SplittableRandom(1))
                     .newAccessor()
                     .lateAttempts();
             IdempotencySequencer session = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
@@ -119,9 +118,8 @@ final class WalSpaceGuardTest {
                     (_, method, arguments) ->
                             method.getName().equals("failed") ? true : method.invoke(persistence.log(), arguments));
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-            ShardAccessor access = new DataNode(
-                            engine, failed, budget, Clock.systemUTC(), new SplittableRandom(1))
-                    .newAccessor();
+            ShardAccessor access =
+                    new DataNode(engine, failed, budget, Clock.systemUTC(), new SplittableRandom(1)).newAccessor();
             CompletableFuture<Long> retryNanos = new CompletableFuture<>();
             Runnable retry = () -> retryNanos.complete(System.nanoTime());
             long startNanos = System.nanoTime();

@@ -51,8 +51,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
         PersistenceOptions options = new PersistenceOptions(log, new SnapshotOptions(Long.MAX_VALUE, 0, 0, 3), 1);
         kept = NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
         DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-        node = new DataNode(
-                engine, kept.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
+        node = new DataNode(engine, kept.log(), budget, Clock.systemUTC(), new SplittableRandom(1));
         feed = new ChangeFeed(node, kept, limits);
         access = node.newAccessor();
         kvService = new KvService(access);

@@ -50,11 +50,7 @@ final class StreamServiceTest {
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(
-            engine,
-            null,
-            budget,
-            Clock.fixed(Instant.ofEpochMilli(5_000), ZoneOffset.UTC),
-            new SplittableRandom(1));
+            engine, null, budget, Clock.fixed(Instant.ofEpochMilli(5_000), ZoneOffset.UTC), new SplittableRandom(1));
     private final ShardAccessor access = node.newAccessor();
     private final StreamService streams = new StreamService(access, EVENT_BYTES_MAX);
     private final SharedGroupService groups =

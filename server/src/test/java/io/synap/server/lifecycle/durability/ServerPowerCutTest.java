@@ -140,8 +140,7 @@ final class ServerPowerCutTest {
         """)
     void restartedServerHasWhatWasAcknowledged(String write, String read, String expected) throws Exception {
         try (TestHttpClient http = new TestHttpClient();
-                PowerCutServer first =
-                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
+                PowerCutServer first = PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "POST /api/v1/projects {\"id\":\"till\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/kv/unsynced draft");
@@ -163,8 +162,7 @@ final class ServerPowerCutTest {
     void keyOfAJobThatItsQueueRefusedIsFreeAfterAPowerCutAtAnyMoment() throws Exception {
         String start = "POST /api/v1/jobs/mail/run {\"key\":\"welcome\",\"payload\":\"" + "x".repeat(2000) + "\"}";
         try (TestHttpClient http = new TestHttpClient();
-                PowerCutServer first =
-                        PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
+                PowerCutServer first = PowerCutServer.start(folder, CONFIRMING_LATENCY, Promise.REQUEST.withPolicy())) {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/queues/%7Blogs%7D:jobs:mail {\"max_bytes\":1000}");
             List<SimulatedFileStore> powerCuts = first.powerCutsDuring(() ->

@@ -69,7 +69,9 @@ final class DurabilityTest {
                 RawWebSocketClient durable = RawWebSocketClient.open(server, "/ws")) {
             syncs.hold();
             try {
-                durable.text("{'command':'kv.set','request_id':'1','durability':'fsync','payload':{'key':'a','value':'v'}}".replace('\'', '"'));
+                durable.text(
+                        "{'command':'kv.set','request_id':'1','durability':'fsync','payload':{'key':'a','value':'v'}}"
+                                .replace('\'', '"'));
                 Eventually.until(() -> kept.log().written() > 0);
                 durable.command("kv.set", "{'key':'b','value':'v'}");
                 assertThat(server.send("PUT /api/v1/kv/c", "v").statusCode()).isEqualTo(201);

@@ -9,7 +9,11 @@ final class AnalysisSpeedMain {
     private AnalysisSpeedMain() {}
 
     public static void main(String[] arguments) throws IOException {
-        String[] settings = {"persistence.enabled=true", "persistence.fsync=everysec", "persistence.dir=" + TempDirectories.temporary("analyses")};
+        String[] settings = {
+            "persistence.enabled=true",
+            "persistence.fsync=everysec",
+            "persistence.dir=" + TempDirectories.temporary("analyses")
+        };
         String project;
         String oldest;
         try (LogServerFixture server = LogServerFixture.start(settings)) {
