@@ -61,8 +61,8 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         @Override
         public Optional<Object> read(String text) {
             return switch (text) {
-                case "true" -> Optional.of(true);
-                case "false" -> Optional.of(false);
+                case "true", "True", "TRUE" -> Optional.of(true);
+                case "false", "False", "FALSE" -> Optional.of(false);
                 default -> Optional.empty();
             };
         }

@@ -359,6 +359,16 @@ class SettingsTest {
     }
 
     @Test
+    void booleansHaveAllSpellingsOfYaml() throws IOException {
+        for (String word : List.of("true", "True", "TRUE", "false", "False", "FALSE")) {
+            SynapConfig expected = load(Map.of(), List.of("metrics.host=" + Boolean.parseBoolean(word)));
+            Path file = file("metrics: {host: " + word + "}");
+            assertThat(SynapConfig.load(file, Map.of(), List.of())).isEqualTo(expected);
+            assertThat(load(Map.of("SYNAP_METRICS_HOST", word), List.of())).isEqualTo(expected);
+        }
+    }
+
+    @Test
     void sizeUnitsDurationsAndTildePathsAreParsed() {
         SynapConfig config = load(
                 Map.of("SYNAP_MEMORY_MAX", "512MiB"),
