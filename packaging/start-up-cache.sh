@@ -65,7 +65,7 @@ make_server_and_command_caches() (
     return "$status"
 )
 
-# Runs a server with the default settings on folder $1, with further JVM options from $3 on; does $2 with its ports, of
+# Runs a server that waits for no fsync on folder $1, with further JVM options from $3 on; does $2 with its ports, of
 # HTTP and of the Redis protocol; stops it.
 trial() {
     local folder=$1 work=$2 pid ready status=0
@@ -78,7 +78,8 @@ trial() {
         unset "${!SYNAP_@}"
         # shellcheck disable=SC2086
         exec "$java_home/bin/java" "${jvm_flags[@]}" $options "$@" -cp "$server_jar" io.synap.server.SynapMain server \
-            --config "$folder/config.yml" --data "$folder/data" --http-port 0 --resp-port 0 --set replication.port=0
+            --config "$folder/config.yml" --data "$folder/data" --http-port 0 --resp-port 0 --set replication.port=0 \
+            --set persistence.fsync=os
     ) >"$folder/out" 2>&1 9>&- &
     pid=$!
     wait_until 180 ready_or_gone "$folder/out" "$pid" || true

@@ -204,9 +204,10 @@ final class KnowledgeStore {
     /** Synchronized, because a reader that sees a partially removed entry would rescan the whole room. */
     private synchronized void removeAllVersions(
             KnowledgeEntrySummary entrySummary, CompactedTable currentVersionTable) {
-        for (long offset : entrySummary.offsets) {
-            (offset == entrySummary.offset() ? currentVersionTable : table).removeIfPresent(offset);
-        }
+        table.removeAllPresent(Arrays.stream(entrySummary.offsets)
+                .filter(offset -> offset != entrySummary.offset())
+                .boxed());
+        currentVersionTable.removeIfPresent(entrySummary.offset());
         removeFromPublicIndexAndEventCount(summaries.remove(entrySummary.project + "/" + entrySummary.id));
     }
 

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
-import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.Trim;
@@ -16,7 +15,6 @@ import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.parse.LogLineBatcher;
-import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectRooms;
@@ -82,6 +80,7 @@ final class ProjectLogConsumer {
     private static final String SOURCE_KEY_PREFIX = LogProjectRooms.SOURCE + "/";
 
     private final LogProjectRooms rooms;
+    private final LogRecordAppender recordAppender;
     private final LogAnalysisCounters counters;
 
     /** The input room's epoch, which changes if the project is deleted and recreated. */
@@ -105,6 +104,7 @@ final class ProjectLogConsumer {
     private long parserBytes;
 
     private long uncommittedBytes;
+    private long unflushedLines;
     private long restoredPatterns;
     private long checkpointNumber;
     private long inputOffset;
@@ -144,6 +144,7 @@ final class ProjectLogConsumer {
     ProjectLogConsumer(
             LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
         this.rooms = rooms;
+        this.recordAppender = new LogRecordAppender(rooms.records());
         this.counters = counters;
         inputEpoch = rooms.backlog().epoch();
         patterns = new LogPatternRegistry(bytesMax);
@@ -250,6 +251,7 @@ final class ProjectLogConsumer {
                 commit();
             }
         }
+        flushRecords();
         if (remineOffset >= 0) {
             remineNextPage();
         }
@@ -277,6 +279,7 @@ final class ProjectLogConsumer {
         for (MiningControlMessage control : MiningControlMessage.values()) {
             if (control.type().equals(type)) {
                 commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
+                flushRecords();
                 applyControlMessage(control, event);
                 controlOffset = event.offset();
                 return true;
@@ -302,16 +305,15 @@ final class ProjectLogConsumer {
         miner.mine();
         if (!miner.records.isEmpty()) {
             // Report no first occurrences during re-mining, which resets the counts of known patterns.
-            appendWithRawLineFallback(
-                    batch,
-                    event.streamId(),
-                    receivedMillis,
-                    miner.records,
-                    remineOffset < 0 ? miner.newPatternIndexes.toString() : "");
+            String newPatternIndexes = remineOffset < 0 ? miner.newPatternIndexes.toString() : "";
+            recordAppender.add(
+                    new LogRecordAppender.Batch(
+                            batch.source(), event.streamId(), receivedMillis, miner.records, newPatternIndexes),
+                    writesColumns);
         }
         source.recordBatch(batch, miner.counts, receivedMillis, event.streamId());
         total.add(miner.counts);
-        counters.processed.add(miner.counts.lines);
+        unflushedLines += miner.counts.lines;
         putSourceAndTrimParsers(batch.source(), source);
         changedSources.add(batch.source());
         // Evict the least recently active source that has no read position to resume from.
@@ -333,60 +335,10 @@ final class ProjectLogConsumer {
         return streamIdMillis - eventMillis > CLOCK_STEP_MILLIS_MIN ? eventMillis : streamIdMillis;
     }
 
-    /**
-     * Appends a batch's records as one event.
-     *
-     * @param newPatternIndexes the indexes of the records that are their pattern's first occurrence, as text; empty
-     *     if none
-     */
-    private void appendWithRawLineFallback(
-            RawLineBatch batch,
-            String streamId,
-            long receivedMillis,
-            List<LogRecord> records,
-            String newPatternIndexes) {
-        try {
-            appendRecordsOnce(batch, streamId, receivedMillis, records, newPatternIndexes);
-        } catch (SynapClientException e) {
-            if (!e.is(ErrorCode.MESSAGE_TOO_LARGE)) {
-                throw e;
-            }
-            // Fall back to the raw lines, which are known to fit because they came in one input event.
-            appendRecordsOnce(
-                    batch,
-                    streamId,
-                    receivedMillis,
-                    records.stream()
-                            .map(record -> new LogRecord(
-                                    ParsedLogEntry.unparsed(record.entry().body()), record.patternId(), ""))
-                            .toList(),
-                    newPatternIndexes);
-        }
-    }
-
-    private void appendRecordsOnce(
-            RawLineBatch batch,
-            String streamId,
-            long receivedMillis,
-            List<LogRecord> records,
-            String newPatternIndexes) {
-        NewEvent<byte[]> event = NewEvent.of(
-                        writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encodeJsonLines(records))
-                .type(LogRecord.EVENT_TYPE)
-                .source(batch.source())
-                .field(LogRecord.TIME_RANGE_FIELD, LogRecord.encodeTimeRange(records, receivedMillis))
-                .streamId(streamId);
-        NewEvent<byte[]> timed = receivedMillis == StreamIds.millis(streamId)
-                ? event
-                : event.field(LogRecord.RECEIVE_TIME_FIELD, Long.toString(receivedMillis));
-        // EVENT_ID_TOO_SMALL means that an earlier consumer already appended these records.
-        StorageCalls.runIgnoring(
-                ErrorCode.EVENT_ID_TOO_SMALL,
-                () -> rooms.records()
-                        .publish(
-                                newPatternIndexes.isEmpty()
-                                        ? timed
-                                        : timed.field(LogRecord.FIRST_OCCURRENCES_FIELD, newPatternIndexes)));
+    private void flushRecords() {
+        recordAppender.flush();
+        counters.processed.add(unflushedLines);
+        unflushedLines = 0;
     }
 
     private void applyControlMessage(MiningControlMessage control, RoomEvent<byte[]> event) {
@@ -545,6 +497,7 @@ final class ProjectLogConsumer {
 
     /** Stores the changes with the offset, and removes the input before it. */
     void commit() {
+        flushRecords();
         if (!hasChanges) {
             return;
         }
