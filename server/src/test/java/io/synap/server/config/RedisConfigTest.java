@@ -23,7 +23,7 @@ class RedisConfigTest {
                                 "maxmemory", Long.toString(liveSettings.config().memoryLimitBytes())),
                         Map.entry("maxmemory-policy", "noeviction"),
                         Map.entry("appendonly", "yes"),
-                        Map.entry("appendfsync", "everysec"),
+                        Map.entry("appendfsync", "always"),
                         Map.entry("save", "3600 1"),
                         Map.entry("timeout", "0"),
                         Map.entry("maxclients", "10000"),
@@ -103,7 +103,7 @@ class RedisConfigTest {
                 "maxmemory | auto | argument must be 0, or a memory value of at least 16mb",
                 "maxmemory-policy | x | argument(s) must be one of the following: noeviction, allkeys-lru,"
                         + " allkeys-lfu, volatile-ttl, volatile-lru, volatile-lfu, volatile-random, allkeys-random",
-                "appendfsync | always | can't set immutable config",
+                "appendfsync | everysec | can't set immutable config",
                 "save | 900 | Invalid save parameters",
                 "save | a 1 | Invalid save parameters",
                 "timeout | -1 | argument must be a whole number from 0",

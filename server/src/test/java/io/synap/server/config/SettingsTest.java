@@ -47,7 +47,7 @@ class SettingsTest {
                         new PersistenceConfig(
                                 true,
                                 Path.of("./data"),
-                                FsyncPolicy.EVERYSEC,
+                                FsyncPolicy.ALWAYS,
                                 64 << 20,
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
