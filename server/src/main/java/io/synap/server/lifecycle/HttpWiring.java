@@ -518,6 +518,7 @@ final class HttpWiring implements ServerAdmin {
                     "protocol", "resp",
                     "id", client.id(),
                     "addr", client.address(),
+                    "user", client.user(),
                     "age", client.ageSeconds(),
                     "idle", client.idleSeconds(),
                     "name", client.name(),

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /** A connection in the client list of the HTTP API; the static methods give the fields of CLIENT LIST. Immutable. */
 public record RespClientListEntry(
-        long id, String address, String name, String lastCommand, long ageSeconds, long idleSeconds) {
+        long id, String address, String user, String name, String lastCommand, long ageSeconds, long idleSeconds) {
     /** Characters that would end a field or a line of the list. */
     private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Cntrl}]");
 
@@ -15,6 +15,7 @@ public record RespClientListEntry(
         return new RespClientListEntry(
                 client.id(),
                 client.address(),
+                client.identity().user(),
                 client.name(),
                 client.lastCommand(),
                 (nowMillis - client.createdMillis()) / 1000,
