@@ -5,6 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
 /** Parses paths and describes file errors. Stateless. */
@@ -39,6 +40,7 @@ public final class FilePaths {
         return switch (failure) {
             case NoSuchFileException _ -> "there is no such file";
             case AccessDeniedException _ -> "permission denied";
+            case NotDirectoryException _ -> "it is not a folder";
             case FileAlreadyExistsException _ -> "it already exists";
             default -> message == null ? failure.toString() : message;
         };

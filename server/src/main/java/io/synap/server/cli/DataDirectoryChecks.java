@@ -35,6 +35,13 @@ final class DataDirectoryChecks {
                 || SnapshotFiles.isSnapshot(name);
     }
 
+    /** Refuses a file, such as a packed backup, in place of a folder. */
+    static void refuseFile(Path folder) throws IOException {
+        if (Files.isRegularFile(folder)) {
+            throw new IOException(folder + " is a file, but a folder is needed. If it is an archive, unpack it first.");
+        }
+    }
+
     /** Refuses an existing folder without Synap files, which would otherwise be reported as damaged data. */
     static void refuseUnrelatedFolder(Path folder) throws IOException {
         if (Files.isDirectory(folder) && !hasData(folder)) {

@@ -38,6 +38,7 @@ final class DoctorCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         SynapConfig config = options.load();
         Path directory = config.persistence().dir().toAbsolutePath().normalize();
+        DataDirectoryChecks.refuseFile(directory);
         if (Files.isDirectory(directory) && isEmpty(directory)) {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ServerExitCodes.OK;

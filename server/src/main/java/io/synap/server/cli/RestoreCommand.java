@@ -67,6 +67,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        DataDirectoryChecks.refuseFile(backup);
         FileStore files = new DiskFileStore();
         if (ClusterBackup.exists(files, backup)) {
             restoreCluster(files, ClusterBackup.read(files, backup));

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -33,6 +35,21 @@ final class DoctorCommandTest {
 
         assertThat(code).isEqualTo(ServerExitCodes.FAILED);
         assertThat(folder.toFile().list()).containsExactly(letter.getFileName().toString());
+    }
+
+    @Test
+    void archiveInPlaceOfAFolderIsNamedAsSuch() throws IOException {
+        String archive = Files.writeString(folder.resolve("monday.tar.gz"), "packed").toString();
+        List<String> messages = new ArrayList<>();
+        CommandLine commands = new CommandLine(new RootCliCommand()).setExecutionExceptionHandler((failure, _, _) -> {
+            messages.add(failure.getMessage());
+            return ServerExitCodes.FAILED;
+        });
+
+        commands.execute("doctor", "--data", archive);
+        commands.execute("restore", archive, "--data", folder.resolve("copy").toString());
+
+        assertThat(messages).hasSize(2).allMatch(message -> message.endsWith("unpack it first."));
     }
 
     @Test
