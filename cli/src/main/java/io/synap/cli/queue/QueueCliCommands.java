@@ -202,7 +202,6 @@ public final class QueueCliCommands {
                         .required())
                 .runs(invocation -> settle(invocation, "extend", "extended"));
         queue.add(QueueReceiveCliCommands.consume());
-        queue.add(QueueReceiveCliCommands.tail());
     }
 
     private static void addQueues(CliCommandGroup queue) {

@@ -51,9 +51,9 @@ final class QueueReceiveCliCommands {
     private final SynapClient client;
     private final CliOutput output;
 
-    private QueueReceiveCliCommands(CliInvocation run, boolean isFollowing) {
+    private QueueReceiveCliCommands(CliInvocation run) {
         this.run = run;
-        this.isFollowing = isFollowing;
+        this.isFollowing = run.has(FOLLOW);
         this.client = run.client();
         this.output = run.output();
     }
@@ -78,19 +78,7 @@ final class QueueReceiveCliCommands {
                         "Print and acknowledge messages until the queue is empty. Exit code 1 if there was no message.")
                 .with(QueueCliCommands.QUEUE)
                 .with(CONSUMER, LEASE, RAW, COUNT, FOLLOW)
-                .runs(run -> new QueueReceiveCliCommands(run, run.has(FOLLOW)).consumeAll());
-    }
-
-    static CliCommand tail() {
-        return new CliCommand("tail", "Deprecated name of consume --follow: it removes the messages that it prints.")
-                .with(QueueCliCommands.QUEUE)
-                .with(CONSUMER, LEASE, RAW, COUNT, FOLLOW)
-                .runs(run -> {
-                    run.output()
-                            .noteOnTerminal("'queue tail' removes the messages that it prints; its name is"
-                                    + " 'queue consume --follow'. 'queue messages' only looks");
-                    return new QueueReceiveCliCommands(run, /* isFollowing= */ true).consumeAll();
-                });
+                .runs(run -> new QueueReceiveCliCommands(run).consumeAll());
     }
 
     private static int printReceived(CliInvocation run, List<Value> messages) {

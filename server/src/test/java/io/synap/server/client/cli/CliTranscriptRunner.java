@@ -27,7 +27,7 @@ final class CliTranscriptRunner implements AutoCloseable {
 
     private final Map<String, String> environment;
     private final CliClientCache clientCache = new CliClientCache();
-    private TerminalInfo terminal = TerminalInfo.NONE;
+
 
     CliTranscriptRunner(int port) {
         this(port, Map.of());
@@ -37,11 +37,6 @@ final class CliTranscriptRunner implements AutoCloseable {
     CliTranscriptRunner(int port, Map<String, String> more) {
         environment = new HashMap<>(more);
         environment.put("SYNAP_SERVER", "127.0.0.1:" + port);
-    }
-
-    CliTranscriptRunner withErrorTerminal() {
-        terminal = new TerminalInfo(/* in= */ false, /* out= */ false, /* err= */ true, () -> 0);
-        return this;
     }
 
     /**
@@ -90,7 +85,7 @@ final class CliTranscriptRunner implements AutoCloseable {
 
     private CommandLine newLine(OutputStream out, OutputStream err, InputStream in, String... words) {
         CommandLine line = new CommandLine(new RootCliCommand());
-        CliCommandRegistry.addTo(line, new CliContext(in, out, err, terminal, environment, clientCache), words);
+        CliCommandRegistry.addTo(line, new CliContext(in, out, err, TerminalInfo.NONE, environment, clientCache), words);
         return line;
     }
 

@@ -64,15 +64,12 @@ class FamilyCommandsTest {
     }
 
     @Test
-    void queueTailSaysOnlyOnATerminalThatItConsumes() {
+    void queueHasNoTailThatWouldRemoveMessages() {
         replays("$ queue create tailed\ncreated\n$ queue publish tailed --lines -q\n> a\n> b\n");
-        assertThat(shell.run("queue tail tailed --count 1 --raw", "")).isEqualTo("a\n");
-        try (CliTranscriptRunner terminal = new CliTranscriptRunner(server.httpPort()).withErrorTerminal()) {
-            assertThat(terminal.run("queue tail tailed --count 1 --raw", ""))
-                    .contains("removes the messages", "queue consume --follow")
-                    .endsWith("\nb\n");
-        }
-        replays("$ queue delete tailed --yes\ndeleted, with 0 messages\n");
+        OutputStream discarded = OutputStream.nullOutputStream();
+        assertThat(shell.execute(discarded, discarded, "", "queue", "tail", "tailed", "--count", "1"))
+                .isNotZero();
+        replays("$ queue delete tailed --yes\ndeleted, with 2 messages\n");
     }
 
     @Test
@@ -119,7 +116,7 @@ class FamilyCommandsTest {
         CompletableFuture<Integer> ended = new CompletableFuture<>();
         Thread follower = Thread.ofVirtual()
                 .start(() -> ended.complete(
-                        shell.execute(watched, OutputStream.nullOutputStream(), "", "queue", "tail", "endless")));
+                        shell.execute(watched, OutputStream.nullOutputStream(), "", "queue", "consume", "--follow", "endless")));
         assertThat(shown.await(20, TimeUnit.SECONDS)).isTrue();
         follower.interrupt();
         assertThat(ended.get(20, TimeUnit.SECONDS)).isEqualTo(130);
