@@ -69,56 +69,55 @@
     <!-- Failsafe itself ignores -DskipTests, which the install commands of the manual pass. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
-    <toolchain.jdk.mode>Never</toolchain.jdk.mode>
 
-    <version.aircompressor>3.6</version.aircompressor>
-    <version.amqp>5.26.0</version.amqp>
+    <version.aircompressor>3.18</version.aircompressor>
+    <version.amqp>5.39.0</version.amqp>
     <version.assertj>3.27.7</version.assertj>
-    <version.archunit>1.5.0</version.archunit>
-    <version.awaitility>4.3.0</version.awaitility>
+    <version.archunit>1.5.1</version.archunit>
+    <version.awaitility>4.4.1</version.awaitility>
     <version.bouncycastle>1.87</version.bouncycastle>
-    <version.bucket4j>8.19.0</version.bucket4j>
+    <version.bucket4j>8.24.0</version.bucket4j>
     <version.caffeine>3.3.1</version.caffeine>
     <version.cron-utils>9.2.1</version.cron-utils>
-    <version.errorprone>2.50.0</version.errorprone>
+    <version.errorprone>2.53.0</version.errorprone>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
-    <version.jackson>2.22.4</version.jackson>
-    <version.jackson3>3.2.4</version.jackson3>
+    <version.jackson>2.23.1</version.jackson>
+    <version.jackson3>3.3.0</version.jackson3>
     <version.luajava>4.0.2</version.luajava>
-    <version.jedis>6.0.0</version.jedis>
-    <version.jline>3.30.6</version.jline>
-    <version.json-schema-validator>1.5.9</version.json-schema-validator>
+    <version.jedis>8.0.2</version.jedis>
+    <version.jline>4.7.1</version.jline>
+    <!-- The line 2 is the one for Jackson 2. -->
+    <version.json-schema-validator>2.0.8</version.json-schema-validator>
     <version.jose4j>0.9.7</version.jose4j>
     <version.jspecify>1.0.1</version.jspecify>
     <version.jtokkit>1.1.0</version.jtokkit>
     <version.junit>6.1.3</version.junit>
-    <version.langchain4j>1.19.0</version.langchain4j>
-    <version.lettuce>6.5.5.RELEASE</version.lettuce>
-    <version.logback>1.6.6</version.logback>
+    <version.langchain4j>1.26.0</version.langchain4j>
+    <version.lettuce>7.9.0.RELEASE</version.lettuce>
+    <version.logback>1.6.10</version.logback>
     <version.loki4j>2.0.3</version.loki4j>
     <version.loki4j-protobuf>0.0.2_pb4.33.0</version.loki4j-protobuf>
-    <version.lucene>10.6.0</version.lucene>
-    <version.lz4>1.13.0</version.lz4>
-    <version.maxmind-db>4.1.0</version.maxmind-db>
-    <version.micrometer>1.17.2</version.micrometer>
+    <version.lucene>10.6.1</version.lucene>
+    <version.lz4>1.17.1</version.lz4>
+    <version.maxmind-db>4.2.0</version.maxmind-db>
+    <version.micrometer>1.18.1</version.micrometer>
     <version.minilm>1.19.0-beta29</version.minilm>
-    <version.nats>2.25.1</version.nats>
-    <version.netty>4.2.20.Final</version.netty>
-    <version.nullaway>0.14.3</version.nullaway>
+    <version.nats>2.27.0</version.nats>
+    <version.netty>4.2.22.Final</version.netty>
+    <version.nullaway>0.14.4</version.nullaway>
     <version.onnxruntime>1.20.0</version.onnxruntime>
-    <version.opentelemetry>1.68.0</version.opentelemetry>
-    <version.oshi>7.5.0</version.oshi>
-    <version.palantir>2.101.0</version.palantir>
+    <version.opentelemetry>1.69.1</version.opentelemetry>
+    <version.oshi>7.9.2</version.oshi>
+    <version.palantir>2.103.0</version.palantir>
     <version.picocli>4.7.7</version.picocli>
     <!-- The one that Micrometer asks for. -->
-    <version.prometheus>1.7.0</version.prometheus>
-    <version.protobuf>4.36.2</version.protobuf>
-    <version.ratis>3.3.0</version.ratis>
-    <version.re2j>1.8</version.re2j>
+    <version.prometheus>1.10.0</version.prometheus>
+    <version.protobuf>4.37.1</version.protobuf>
+    <version.ratis>3.3.1</version.ratis>
+    <version.re2j>1.9</version.re2j>
     <version.servlet>6.0.0</version.servlet>
-    <version.slf4j>2.0.17</version.slf4j>
-    <version.surefire>3.6.1</version.surefire>
+    <version.slf4j>2.0.20</version.slf4j>
+    <version.surefire>3.7.0</version.surefire>
     <version.swagger-ui>5.35.1</version.swagger-ui>
     <version.teavm>0.16.0</version.teavm>
     <version.tomcat>10.1.48</version.tomcat>
@@ -567,7 +566,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -583,7 +582,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <version>1.8.0</version>
+          <version>1.9.0</version>
           <configuration>
             <flattenMode>oss</flattenMode>
             <outputDirectory>${project.build.directory}</outputDirectory>
@@ -602,7 +601,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.4.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -666,15 +665,15 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${version.protobuf}</protocVersion>
+            <protoc>${version.protobuf}</protoc>
           </configuration>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.7.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -716,19 +715,26 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <configuration>
-          <version>[25,26)</version>
-          <useJdk>${toolchain.jdk.mode}</useJdk>
-        </configuration>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.7.0</version>
+        <inherited>false</inherited>
         <executions>
           <execution>
-            <!-- Maven prints the id when no JDK fits, so the id is the advice. -->
-            <id>Synap needs a JDK 25: install Temurin 25, or point JAVA_HOME at one</id>
             <goals>
-              <goal>select-jdk-toolchain</goal>
+              <goal>enforce</goal>
             </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Synap needs Maven 3.10 or later: https://maven.apache.org/install.html</message>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Synap needs a JDK 25: install Temurin 25, and point JAVA_HOME at it</message>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -738,22 +744,6 @@
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
-          <compilerArgs>
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
-            <!-- By default javac starts with a heap of 8 MB, and C1 with a small code cache. Both cause full collections. -->
-            <arg>-J-Xms512m</arg>
-            <arg>-J-XX:MetaspaceSize=256m</arg>
-            <arg>-J-XX:ReservedCodeCacheSize=240m</arg>
-            <!-- Huge pages save a tenth of the time. Only Linux has the option, and it may be turned off there. -->
-            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-            <arg>-J-XX:+UseTransparentHugePages</arg>
-            <arg>-J-Xlog:pagesize=off</arg>
-            <!-- The first javac of a build archives its classes for the others. -->
-            <arg>-J-XX:+AutoCreateSharedArchive</arg>
-            <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/tests/output/target/javac.jsa</arg>
-            <arg>-J-Xlog:cds*=off,aot*=off</arg>
-          </compilerArgs>
         </configuration>
       </plugin>
     </plugins>
@@ -857,7 +847,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.15</version>
+            <version>0.8.16</version>
             <executions>
               <execution>
                 <goals>

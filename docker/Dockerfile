@@ -3,7 +3,7 @@
 #   docker build --tag synap --file docker/Dockerfile .
 #
 # The builder needs a JDK 25 and Maven. Both images need bash and glibc.
-ARG BUILDER=maven:3.9-eclipse-temurin-25
+ARG BUILDER=maven:3.10-eclipse-temurin-25
 ARG BASE=debian:12-slim
 
 # Keeps only the files that decide what Maven downloads. Without a .proto file it would not fetch their compiler.
@@ -15,7 +15,7 @@ RUN cd /source && find . -type f ! -name pom.xml ! -name '*.proto' ! -path './.m
 FROM ${BUILDER} AS libraries
 COPY --from=poms /source /poms
 RUN cd /poms && mvn --quiet -pl server -am -Dmaven.test.skip -Dmaven.main.skip -Dmaven.source.skip -Dmaven.javadoc.skip \
-    -Dtoolchain.jdk.mode=IfMatch package && rm -r /poms
+    package && rm -r /poms
 
 # It runs on the target platform, because the Java runtime and the start-up caches are made for that.
 FROM libraries AS program

@@ -11,7 +11,7 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
       args:
-        BUILDER: ${BUILDER_IMAGE:-maven:3.9-eclipse-temurin-25}
+        BUILDER: ${BUILDER_IMAGE:-maven:3.10-eclipse-temurin-25}
         BASE: ${BASE_IMAGE:-debian:12-slim}
     environment:
       SYNAP_AUTH_ADMIN_KEY: ${SYNAP_AUTH_ADMIN_KEY:?set it in docker/.env}

@@ -88,13 +88,12 @@ run_maven() {
 
 maven() (
     command -v mvn >/dev/null || fail "Maven is required to build Synap." \
-        "Install Maven 3.8 or later: apt install maven, brew install maven, or sdk install maven."
-    # On this JDK Maven compiles all modules in its own JVM; otherwise it looks for one, and starts javac for each.
+        "Install Maven 3.10 or later: brew install maven, sdk install maven, or see https://maven.apache.org/install.html."
+    # Maven must run on this JDK.
     find_java_version "$java_home"
     if [[ -x $java_home/bin/javac && $java_version == "$jdk_wanted" ]]; then
         export JAVA_HOME=$java_home
         export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
-        set -- -Dtoolchain.jdk.mode=IfMatch "$@"
     fi
     cd "$home" && mvn -P'!ci,!micro' "$@"
 )

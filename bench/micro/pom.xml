@@ -46,7 +46,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>java</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <!-- The fixtures use AssertJ and JUnit. -->
                   <classpathScope>test</classpathScope>
                   <commandlineArgs>-Xmx1g -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -classpath %classpath ${micro.command}</commandlineArgs>

@@ -17,7 +17,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <version.boot3>3.5.16</version.boot3>
-    <version.boot4>4.2.0</version.boot4>
+    <version.boot4>4.2.1</version.boot4>
   </properties>
 
   <dependencies>

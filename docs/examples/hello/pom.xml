@@ -8,9 +8,7 @@
   <version>1.0</version>
 
   <properties>
-    <!-- The default compiler plugin of Maven 3.8 ignores maven.compiler.release. -->
-    <maven.compiler.source>17</maven.compiler.source>
-    <maven.compiler.target>17</maven.compiler.target>
+    <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 

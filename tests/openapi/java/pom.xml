@@ -18,7 +18,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.datatype</groupId>
       <artifactId>jackson-datatype-jsr310</artifactId>
-      <version>2.22.4</version>
+      <version>2.23.1</version>
     </dependency>
     <dependency>
       <groupId>jakarta.annotation</groupId>
@@ -32,7 +32,7 @@
       <plugin>
         <groupId>org.openapitools</groupId>
         <artifactId>openapi-generator-maven-plugin</artifactId>
-        <version>7.16.0</version>
+        <version>7.27.0</version>
         <executions>
           <execution>
             <goals>
@@ -62,7 +62,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.7.0</version>
         <configuration>
           <mainClass>worker.QueueWorkerMain</mainClass>
           <cleanupDaemonThreads>false</cleanupDaemonThreads>

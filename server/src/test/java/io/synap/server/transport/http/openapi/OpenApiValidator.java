@@ -2,11 +2,11 @@ package io.synap.server.transport.http.openapi;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
+import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
-import com.networknt.schema.SchemaValidatorsConfig;
-import com.networknt.schema.SpecVersion;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.server.transport.http.HttpRoute;
@@ -24,19 +24,20 @@ final class OpenApiValidator {
     /** Limits, overload, and conflicts that depend on the time. Each other status must be listed. */
     private static final Set<Integer> BY_DEFAULT = Set.of(409, 413, 414, 429, 503, 507);
 
-    /** The schema of the specification is in a library. The factory caches tens of megabytes of it, so it is not static. */
-    private final JsonSchemaFactory factory = JsonSchemaFactory.getInstance(
-            SpecVersion.VersionFlag.V202012,
-            builder -> builder.schemaMappers(
-                    mappers -> mappers.mapPrefix("https://spec.openapis.org/", "classpath:spec.openapis.org/")));
-
     /** Compiles only those parts of a schema that a value reaches. */
-    private static final SchemaValidatorsConfig LAZY =
-            SchemaValidatorsConfig.builder().preloadJsonSchema(false).build();
+    private static final SchemaRegistryConfig LAZY =
+            SchemaRegistryConfig.builder().preloadSchema(false).build();
+
+    /** The schema of the specification is in a library. The registry caches tens of megabytes of it, so it is not static. */
+    private final SchemaRegistry registry = SchemaRegistry.withDefaultDialect(
+            SpecificationVersion.DRAFT_2020_12,
+            builder -> builder.schemaRegistryConfig(LAZY)
+                    .schemaIdResolvers(resolvers ->
+                            resolvers.mapPrefix("https://spec.openapis.org/", "classpath:spec.openapis.org/")));
 
     private final JsonNode document;
     private final boolean allowsOtherFields;
-    private final Map<JsonNode, JsonSchema> schemas = new HashMap<>();
+    private final Map<JsonNode, Schema> schemas = new HashMap<>();
 
     OpenApiValidator(JsonNode document) {
         this(document, false);
@@ -50,7 +51,7 @@ final class OpenApiValidator {
     /** What is not valid OpenAPI 3.1, also within the schemas. */
     List<String> faults() {
         return faults(
-                factory.getSchema(SchemaLocation.of("https://spec.openapis.org/oas/3.1/schema-base/2022-10-07"), LAZY),
+                registry.getSchema(SchemaLocation.of("https://spec.openapis.org/oas/3.1/schema-base/2022-10-07")),
                 document);
     }
 
@@ -126,7 +127,7 @@ final class OpenApiValidator {
         if (schema.isMissingNode()) {
             return List.of();
         }
-        return faults(schemas.computeIfAbsent(schema, _ -> factory.getSchema(closed(schema), LAZY)), value);
+        return faults(schemas.computeIfAbsent(schema, _ -> registry.getSchema(closed(schema))), value);
     }
 
     private JsonNode closed(JsonNode schema) {
@@ -156,7 +157,7 @@ final class OpenApiValidator {
         }
     }
 
-    private static List<String> faults(JsonSchema schema, JsonNode value) {
+    private static List<String> faults(Schema schema, JsonNode value) {
         return schema.validate(value).stream().map(Object::toString).toList();
     }
 }
