@@ -207,8 +207,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         appendBuffer.wakeConsumer();
     }
 
-    /** Lets the log continue in the next segment as soon as there is disk space for it. */
+    /** Lets the log continue in the next segment as soon as there is disk space for it. Not for event loops. */
     public void requestSegmentRoll() {
+        // The caller waits for the preparation of that segment, because replies would wait with the writer.
+        var _ = chain.awaitCanRollEarly();
         rollRequested = true;
         requestSync();
     }

@@ -280,7 +280,7 @@ final class WalSegmentChain implements Closeable {
 
     /**
      * Returns whether {@link #roll} would succeed without waiting for disk space. Blocks until the pending attempt to
-     * preallocate the next segment has ended.
+     * preallocate the next segment has ended. Thread-safe.
      */
     boolean awaitCanRollEarly() {
         return capacity == LogCapacity.ENOUGH && next.awaitAttempt();

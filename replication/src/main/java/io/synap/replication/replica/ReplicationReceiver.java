@@ -252,24 +252,28 @@ public final class ReplicationReceiver implements Closeable {
     /** Handles a bounded number of messages, and acknowledges them. Returns the delay for {@link #step}. */
     private long receiveAndAcknowledge(ReplicationChannel primaryChannel) throws IOException {
         int messagesLeft = MESSAGES_PER_STEP;
-        while (messagesLeft > 0 && applyRecords()) {
-            ReplicationMessage next = primaryChannel.receive();
-            if (next == null) {
-                break;
+        try {
+            while (messagesLeft > 0 && applyRecords()) {
+                ReplicationMessage next = primaryChannel.receive();
+                if (next == null) {
+                    break;
+                }
+                messagesLeft--;
+                lastReceivedNanos = clocks.nanos().getAsLong();
+                lastReceivedMillis = clocks.stateMillis().getAsLong();
+                handleMessage(primaryChannel, next);
+                if (isFinished || channel == null) {
+                    return 0;
+                }
+                if (next instanceof ReplicationMessage.HistoryFileBytes) {
+                    // Each file takes two fsyncs, so on a slow disk a whole step can outlast the primary's timeout.
+                    sendAckIfDue(primaryChannel);
+                }
             }
-            messagesLeft--;
-            lastReceivedNanos = clocks.nanos().getAsLong();
-            lastReceivedMillis = clocks.stateMillis().getAsLong();
-            handleMessage(primaryChannel, next);
-            if (isFinished || channel == null) {
-                return 0;
-            }
-            if (next instanceof ReplicationMessage.HistoryFileBytes) {
-                // Each file takes two fsyncs, so on a slow disk a whole step can outlast the primary's timeout.
-                sendAckIfDue(primaryChannel);
-            }
+        } finally {
+            // Reads of the replayed records wait for the log, also if the link has failed.
+            storage.log().endBatch();
         }
-        storage.log().endBatch();
         sendAckIfDue(primaryChannel);
         if (clocks.nanos().getAsLong() - lastReceivedNanos > ReplicationSender.SILENCE_NANOS_MAX) {
             throw new IOException("it does not answer");

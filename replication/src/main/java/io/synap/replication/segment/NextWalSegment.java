@@ -27,7 +27,7 @@ public final class NextWalSegment {
     private long number;
     private long lastAttemptNanos;
     private boolean lacksSpace;
-    private CompletableFuture<PreparedWalSegment> segment = new CompletableFuture<>();
+    private volatile CompletableFuture<PreparedWalSegment> segment = new CompletableFuture<>();
 
     public NextWalSegment(WalSegmentPreallocator preallocator, BooleanSupplier stopped) {
         this.preallocator = preallocator;
@@ -82,7 +82,7 @@ public final class NextWalSegment {
         }
     }
 
-    /** Waits for the current attempt. Returns false if the disk is full, so that {@link #take} would block. */
+    /** Waits for the current attempt. Returns false if the disk is full, so that {@link #take} would block. Thread-safe. */
     public boolean awaitAttempt() {
         return segment.handle((_, failure) -> failure == null || !FileErrors.isFull(failure))
                 .join();

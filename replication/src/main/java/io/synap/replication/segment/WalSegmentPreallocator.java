@@ -39,6 +39,7 @@ public final class WalSegmentPreallocator {
     private final boolean syncsBeforeReply;
     private final RandomGenerator random;
     private final Executor executor;
+    private volatile long firstNumber;
     private volatile boolean isFillCancelled;
 
     /**
@@ -66,10 +67,11 @@ public final class WalSegmentPreallocator {
 
     CompletableFuture<PreparedWalSegment> prepare(long number) {
         int salt = random.nextInt();
+        long bytesMax = bytesMax(number);
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return prepareNow(number, salt, SEGMENT_BYTES_MIN, segmentBytes);
+                        return prepareNow(number, salt, SEGMENT_BYTES_MIN, bytesMax);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -77,10 +79,16 @@ public final class WalSegmentPreallocator {
                 executor);
     }
 
-    /** Synchronously prepares the first segment after startup. It is small if the start must wait for its zero fill. */
+    /** Synchronously prepares the first segment after startup. */
     public PreparedWalSegment prepareNow(long number) throws IOException {
-        long bytesMax = syncsBeforeReply ? Math.min(SEGMENT_BYTES_MIN, segmentBytes) : segmentBytes;
-        return prepareNow(number, random.nextInt(), FIRST_SEGMENT_BYTES_MIN, bytesMax);
+        firstNumber = number;
+        return prepareNow(number, random.nextInt(), FIRST_SEGMENT_BYTES_MIN, bytesMax(number));
+    }
+
+    /** Zero-filled segments begin small and double, so that neither the start nor its first writes wait for a long fill. */
+    private long bytesMax(long number) {
+        long doublings = Math.min(number - firstNumber, Integer.SIZE);
+        return syncsBeforeReply ? Math.min(SEGMENT_BYTES_MIN << doublings, segmentBytes) : segmentBytes;
     }
 
     /** Ends the zero fill of the segment in preparation early, because the log is being closed. */

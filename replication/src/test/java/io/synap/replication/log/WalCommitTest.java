@@ -115,11 +115,24 @@ final class WalCommitTest {
         assertThat(storedOperations()).isEqualTo(sequence);
     }
 
+    @Test
+    void zeroFilledSegmentsBeginSmallAndDouble() throws IOException {
+        try (OperationLog log = open(FsyncPolicy.ALWAYS, 1000, 64 << 20)) {
+            assertThat(files.size(WalSegmentNames.path(TestNode.DIRECTORY, 1))).isEqualTo(4 << 20);
+            log.requestSegmentRoll();
+            assertThat(files.size(WalSegmentNames.path(TestNode.DIRECTORY, 2))).isEqualTo(8 << 20);
+        }
+    }
+
     private OperationLog open(FsyncPolicy policy, long syncIntervalMillis) throws IOException {
+        return open(policy, syncIntervalMillis, 1 << 20);
+    }
+
+    private OperationLog open(FsyncPolicy policy, long syncIntervalMillis, long segmentBytes) throws IOException {
         return WalFiles.open(
                 files,
                 TestNode.DIRECTORY,
-                new WalOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 1 << 20, syncIntervalMillis),
+                new WalOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, segmentBytes, syncIntervalMillis),
                 ReplicationHistoryId.random(new Random(1)),
                 1,
                 List.of(),

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -39,7 +39,8 @@ final class DoctorCommandTest {
 
     @Test
     void archiveInPlaceOfAFolderIsNamedAsSuch() throws IOException {
-        String archive = Files.writeString(folder.resolve("monday.tar.gz"), "packed").toString();
+        String archive =
+                Files.writeString(folder.resolve("monday.tar.gz"), "packed").toString();
         List<String> messages = new ArrayList<>();
         CommandLine commands = new CommandLine(new RootCliCommand()).setExecutionExceptionHandler((failure, _, _) -> {
             messages.add(failure.getMessage());

@@ -13,10 +13,12 @@ import io.synap.logs.store.LogProjectRooms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /** A project's alert transitions: a room with one event for each. Stateless. */
 final class AlertHistory {
+    private static final int ROWS_PER_WRITE = 32;
     private static final int EVENTS_MAX = 10_000;
     private static final int BYTES_MAX = 4 << 20;
 
@@ -89,16 +91,23 @@ final class AlertHistory {
     /** Clears the examples of the transitions from this time on. */
     static void removeExamplesSince(LogProjectRooms project, long millis) {
         RoomHandle room = room(project);
-        for (RoomEvent<byte[]> event : room.scan().toList()) {
-            Row row = SnakeCaseJson.read(event.value(), Row.class);
-            if (row.timeMs() >= millis && !row.example().isEmpty()) {
-                // The removal comes first, so that a full room does not drop its oldest row for the copy.
-                room.removeIfPresent(event.offset());
-                room.publish(NewEvent.of(
-                                SnakeCaseJson.write(SnakeCaseJson.object(row).put("example", "")))
-                        .type(row.status()));
-            }
-        }
+        List<RoomEvent<byte[]>> quoting = room.scan()
+                .filter(event -> {
+                    Row row = SnakeCaseJson.read(event.value(), Row.class);
+                    return row.timeMs() >= millis && !row.example().isEmpty();
+                })
+                .toList();
+        quoting.stream().gather(Gatherers.windowFixed(ROWS_PER_WRITE)).forEach(batch -> {
+            // The removal comes first, so that a full room does not drop its oldest rows for the copies.
+            room.removeAllPresent(batch.stream().map(RoomEvent::offset));
+            room.publishAll(batch.stream().map(AlertHistory::withoutExample).toList());
+        });
+    }
+
+    private static NewEvent<byte[]> withoutExample(RoomEvent<byte[]> event) {
+        Row row = SnakeCaseJson.read(event.value(), Row.class);
+        return NewEvent.of(SnakeCaseJson.write(SnakeCaseJson.object(row).put("example", "")))
+                .type(row.status());
     }
 
     static void delete(LogProjectRooms project) {

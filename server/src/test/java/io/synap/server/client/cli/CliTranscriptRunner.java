@@ -28,7 +28,6 @@ final class CliTranscriptRunner implements AutoCloseable {
     private final Map<String, String> environment;
     private final CliClientCache clientCache = new CliClientCache();
 
-
     CliTranscriptRunner(int port) {
         this(port, Map.of());
     }
@@ -85,7 +84,8 @@ final class CliTranscriptRunner implements AutoCloseable {
 
     private CommandLine newLine(OutputStream out, OutputStream err, InputStream in, String... words) {
         CommandLine line = new CommandLine(new RootCliCommand());
-        CliCommandRegistry.addTo(line, new CliContext(in, out, err, TerminalInfo.NONE, environment, clientCache), words);
+        CliCommandRegistry.addTo(
+                line, new CliContext(in, out, err, TerminalInfo.NONE, environment, clientCache), words);
         return line;
     }
 

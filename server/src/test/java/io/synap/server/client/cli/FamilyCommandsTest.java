@@ -115,8 +115,8 @@ class FamilyCommandsTest {
         };
         CompletableFuture<Integer> ended = new CompletableFuture<>();
         Thread follower = Thread.ofVirtual()
-                .start(() -> ended.complete(
-                        shell.execute(watched, OutputStream.nullOutputStream(), "", "queue", "consume", "--follow", "endless")));
+                .start(() -> ended.complete(shell.execute(
+                        watched, OutputStream.nullOutputStream(), "", "queue", "consume", "--follow", "endless")));
         assertThat(shown.await(20, TimeUnit.SECONDS)).isTrue();
         follower.interrupt();
         assertThat(ended.get(20, TimeUnit.SECONDS)).isEqualTo(130);

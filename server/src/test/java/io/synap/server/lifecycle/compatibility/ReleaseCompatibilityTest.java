@@ -104,7 +104,9 @@ class ReleaseCompatibilityTest {
                 if (data.equals("data-killed")) {
                     Set<String> offered = namesOf(server);
                     try (Stream<String> names = Files.lines(version.resolve("surface.txt"))) {
-                        names.filter(name -> !isOffered(name, offered) && !REMOVED.matcher(name).matches()).forEach(name -> broken.add("gone: " + name));
+                        names.filter(name -> !isOffered(name, offered)
+                                        && !REMOVED.matcher(name).matches())
+                                .forEach(name -> broken.add("gone: " + name));
                     }
                 }
             } finally {

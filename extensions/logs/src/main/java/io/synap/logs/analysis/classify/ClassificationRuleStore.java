@@ -66,7 +66,7 @@ final class ClassificationRuleStore {
         List<RoomEvent<byte[]>> events = table.scan()
                 .filter(event -> patternIds.contains(event.key().orElse("")))
                 .toList();
-        events.forEach(event -> table.durable().remove(event.offset()));
+        table.durable().removeAllPresent(events.stream().map(RoomEvent::offset));
         return events.size();
     }
 }
