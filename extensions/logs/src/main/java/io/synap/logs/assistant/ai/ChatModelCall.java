@@ -155,7 +155,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
                     }
                     return chat.hasDoneEvent || chat.response != null;
                 });
-        chat.runDecodeStep(listener::onClose);
+        // The library reports an incomplete stream as an error, after which there is no response.
+        chat.recordErrorOf(listener::onClose);
         return chat.recordUsageAndBuildAnswer(provider, model, parameters.tokensMax(), counters);
     }
 
@@ -279,11 +280,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
      * bytes, so they are replaced with a generic failure.
      */
     private void runDecodeStep(Runnable step) {
-        try {
-            step.run();
-        } catch (RuntimeException e) {
-            onError(e);
-        }
+        recordErrorOf(step);
         if (hasDecodeError) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the provider has sent an event of an unknown form; check its type");
@@ -295,9 +292,18 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         }
     }
 
+    private void recordErrorOf(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException e) {
+            onError(e);
+        }
+    }
+
     private AiGateway.Answer recordUsageAndBuildAnswer(
             AiSettings.Provider provider, String model, int tokensMax, AiCounters.Calls counters) {
-        // The library treats a closed connection as a complete response, so check for an end marker.
+        // For some providers, the library treats a closed connection as a complete response, so check for an end
+        // marker.
         if (response == null || (response.finishReason() == null && !hasDoneEvent)) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
