@@ -412,7 +412,8 @@ class PrimaryReplicaTest {
             pair.runUntil(() -> pair.shown && pair.isSame());
             pair.cut();
             for (int i = 0; i < 100; i++) {
-                pair.primary.set(1, "key" + i, new byte[500]);
+                // Not zeros, because a later mark record would restore them as a hole in the truncated file.
+                pair.primary.set(1, "key" + i, "v".repeat(500).getBytes(StandardCharsets.UTF_8));
             }
             assertThat(pair.primary.awaitSynced(pair.primary.log().appended())).isTrue();
             WalPosition end = pair.primary.log().writtenFilePosition();

@@ -157,6 +157,7 @@ class LostLogTailTest {
                 Map.of(),
                 List.of(
                         "persistence.dir=" + folder.resolve(data),
+                        "persistence.fsync=everysec",
                         "persistence.segment_bytes=4mb",
                         "http.port=0",
                         "resp.port=0"))));
