@@ -127,16 +127,16 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** Retries an event until it succeeds or is skipped. Returns false if the processor stopped first. */
     private boolean handleWithRetries(RoomEvent<byte[]> raw) {
-        RoomEvent<T> event;
-        try {
-            event = decoder.read(raw);
-        } catch (SynapClientException e) {
-            // Skips the undecodable event, which would otherwise block the partition forever.
-            worker.onHandlerFailed(raw, e);
-            return true;
-        }
         for (int attempt = 1; ; attempt++) {
-            Throwable failure = runHandlerOnce(event);
+            RoomEvent<?> event = raw;
+            Throwable failure;
+            try {
+                RoomEvent<T> decoded = decoder.read(raw);
+                event = decoded;
+                failure = runHandlerOnce(decoded);
+            } catch (SynapClientException undecodable) {
+                failure = undecodable;
+            }
             if (failure == null) {
                 backoff.reset();
                 return true;

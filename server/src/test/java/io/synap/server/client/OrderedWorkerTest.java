@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a partition has one owner at a time, and that undecodable events do not block a group. */
+/** Tests that a partition has one owner at a time, and what happens to undecodable events. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OrderedWorkerTest {
@@ -376,7 +376,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void undecodableEventIsSkippedAndReportedToListener() {
+    void undecodableEventIsRetriedAndSkippedOnlyAfterItsAttempts() {
         topic("picky", 1, 0);
         for (String each : List.of("one", "poison", "two")) {
             client.rooms().blocking().publish("picky/0", each);
@@ -385,12 +385,13 @@ final class OrderedWorkerTest {
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         try (Worker _ = client.rooms(PICKY)
                 .orderedWorker("picky")
+                .attempts(2)
                 .listener(failures)
                 .handle(event -> handled.add(event.value()))) {
             Eventually.until(() -> lag("picky") == 0);
         }
         assertThat(handled).containsExactly("one", "two");
-        assertThat(failures.items).hasSize(1);
+        assertThat(failures.items).hasSize(2);
         assertThat(((RoomEvent<?>) failures.items.element()).value())
                 .isEqualTo(Codec.text().encode("poison"));
     }
