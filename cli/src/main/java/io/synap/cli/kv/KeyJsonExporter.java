@@ -52,7 +52,7 @@ final class KeyJsonExporter {
                 : run.call("kv.dbsize", new CliRequestBuilder()).get("size").integer();
         Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STDIO_NAME));
         long skipped = file.isPresent()
-                ? OutputFile.write(file.get(), OutputFile.Access.ALL, out -> export(run, client, total, out))
+                ? OutputFile.write(file.get(), OutputFile.Access.OWNER, out -> export(run, client, total, out))
                 : export(run, client, total, run.context().out());
         if (skipped > 0) {
             run.output().note("skipped keys that are not strings: " + skipped + "; 'synap export' writes all types");

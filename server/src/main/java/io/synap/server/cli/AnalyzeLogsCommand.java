@@ -76,7 +76,7 @@ final class AnalyzeLogsCommand {
                 output.flush();
                 return ExitCodes.OK;
             }
-            var _ = OutputFile.write(html.get(), OutputFile.Access.ALL, out -> {
+            var _ = OutputFile.write(html.get(), OutputFile.Access.OWNER, out -> {
                 out.write(page);
                 return page.length;
             });

@@ -193,7 +193,7 @@ final class BackupCommand implements Callable<Integer> {
         if (!scope.isEmpty()) {
             spec.commandLine().getErr().println("To back up all shard groups, use --cluster with a running member.");
         }
-        return ServerExitCodes.OK;
+        return report.isComplete() ? ServerExitCodes.OK : ServerExitCodes.FAILED;
     }
 
     static void print(BackupReport report) {

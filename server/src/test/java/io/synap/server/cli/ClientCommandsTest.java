@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -231,6 +232,7 @@ final class ClientCommandsTest {
             $ kv set json '{"a": [1]}' -q
             """);
         assertThat(synap.printed("kv export -q " + file, "")).isEmpty();
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(Files.readAllLines(file)).hasSize(3);
         empty();
         assertThat(synap.printed("kv import -q " + file, "")).isEmpty();

@@ -360,6 +360,8 @@ final class ClusterBackupTest {
 
             assertThat(backUp(server)).startsWith("1 ").contains("INCOMPLETE", "lacks sealed events");
             assertThat(backUp(server)).contains("is not empty");
+            assertThat(synap("backup", path("plain"), "--server=127.0.0.1:" + server.httpPort()))
+                    .startsWith("1 ");
         }
         assertThatThrownBy(() -> startServer("empty").close()).hasMessageContaining("is a cluster backup");
         assertThat(restore("salvaged")).startsWith("1 ").contains("--allow-incomplete");
