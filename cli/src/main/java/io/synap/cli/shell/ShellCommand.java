@@ -74,7 +74,7 @@ public final class ShellCommand {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
             CliContext context = nestedContext(
-                    run, new TerminalInfo(/* in= */ false, /* out= */ true, /* err= */ true, terminal::getWidth));
+                    run, new TerminalInfo(/* in= */ false, /* out= */ true, /* err= */ true, terminal::getColumns));
             String home = context.environment().getOrDefault("HOME", System.getProperty("user.home", "."));
             return new InteractiveShell(
                             terminal, commands.apply(context), context.clientCache(), Path.of(home, ".synap_history"))

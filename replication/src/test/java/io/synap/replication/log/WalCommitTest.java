@@ -16,7 +16,6 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -163,13 +162,16 @@ final class WalCommitTest {
 
     /** Commits a record, and returns whether this thread has written it. */
     private boolean writesInline(OperationLog log) {
-        AtomicReference<Thread> committer = new AtomicReference<>();
+        CompletableFuture<Thread> committer = new CompletableFuture<>();
         long position = append(log);
-        log.onCommitted(
-                committed -> committer.compareAndSet(null, committed >= position ? Thread.currentThread() : null));
+        log.onCommitted(committed -> {
+            if (committed >= position) {
+                committer.complete(Thread.currentThread());
+            }
+        });
         log.endBatchOrWriteInline();
         awaitTrue(() -> log.committed() >= position);
-        return Thread.currentThread().equals(committer.get());
+        return committer.isDone() && Thread.currentThread().equals(committer.join());
     }
 
     private long storedOperations() throws IOException {

@@ -58,7 +58,7 @@ final class RegexComplexityCheck {
             text.append(item, /* start= */ index, /* end= */ escape.start())
                     .appendCodePoint(
                             digits == null
-                                    ? escape.group(2).codePointAt(0)
+                                    ? item.codePointAt(escape.start(2))
                                     : Math.min(Integer.parseInt(digits, 16), Character.MAX_CODE_POINT));
             index = escape.end();
         }

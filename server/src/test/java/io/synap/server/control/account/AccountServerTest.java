@@ -44,6 +44,7 @@ import redis.clients.jedis.params.ZAddParams;
 /**
  * Accounts over the sockets of a server: HTTP as clients of the hivellm/synap-compatible API use it, and Redis' ACL.
  */
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 final class AccountServerTest {
     private static final String ADMIN_KEY = "the key of the administrator";
     private static final String ADMIN = "Bearer " + ADMIN_KEY;

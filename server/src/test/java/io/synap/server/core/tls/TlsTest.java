@@ -52,6 +52,7 @@ import redis.clients.jedis.Jedis;
 
 /** A server with TLS on all ports, and the clients that use it. */
 @Timeout(60)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class TlsTest {
     private static final Duration DAYS = Duration.ofDays(20);
 

@@ -36,6 +36,7 @@ import redis.clients.jedis.JedisCluster;
  */
 @Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class ClusterMaintenanceTest {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMaintenanceTest.class);
     private static final int THREADS = 2;

@@ -47,6 +47,7 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** Three servers that replicate every write, while processes are killed and paused, and a disk is lost. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class ClusterTest {
     private static final int WRITERS = 3;
     private static final int CONFIRMED = 100;

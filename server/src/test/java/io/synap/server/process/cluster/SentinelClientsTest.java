@@ -32,6 +32,7 @@ import redis.clients.jedis.exceptions.JedisException;
  * redis-py and the npm packages of {@code tests/libraries}.
  */
 @Tag("nightly")
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 final class SentinelClientsTest {
     private static final Logger LOG = LoggerFactory.getLogger(SentinelClientsTest.class);
     private static final Path SCRIPTS = Path.of("../tests/libraries");

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class ClientTrackingStateTest {
     private static final RespTestServer SERVER = RespTestServer.start();
 

@@ -30,6 +30,7 @@ import redis.clients.jedis.resps.ScanResult;
 
 /** Every command that Jedis has and Synap offers, in both protocol versions. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class JedisTest {
     private static Jedis connect(RespTestServer server, RedisProtocol version) {
         return new Jedis(

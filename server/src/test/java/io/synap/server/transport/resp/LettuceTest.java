@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Every command that Lettuce has and Synap offers, in both protocol versions. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
+@SuppressWarnings("deprecation") // Applications still use these calls of the Redis clients.
 class LettuceTest {
     private static void with(ProtocolVersion version, Consumer<StatefulRedisConnection<String, String>> test) {
         try (RespTestServer server = RespTestServer.start();
