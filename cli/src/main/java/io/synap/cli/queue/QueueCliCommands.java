@@ -283,13 +283,6 @@ public final class QueueCliCommands {
         dead.command("discard", "Remove dead letters by ID. A message that was redriven meanwhile stays.", QUEUE)
                 .with(CliParameter.texts("ID...", "dead_ids", ""))
                 .calls("queue.remove", CliResultPrinter.batch("removed"));
-        dead.command("remove", "Deprecated name of queue remove: it also removes live messages.", QUEUE, IDS)
-                .runs(invocation -> {
-                    invocation
-                            .output()
-                            .noteOnTerminal("this also removes live messages; 'queue dead discard' does not");
-                    return CliResultPrinter.batch("removed").print(invocation, invocation.call("queue.remove"));
-                });
         return dead.add(QueueDeadLetterCliCommands.copy()).add(QueueDeadLetterCliCommands.purge());
     }
 

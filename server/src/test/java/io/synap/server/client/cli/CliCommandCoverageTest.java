@@ -310,7 +310,7 @@ class CliCommandCoverageTest {
         queue.redrivestate           queue dead redrive
         queue.redrivestop            queue dead stop
         queue.reject                 queue reject
-        queue.remove                 queue dead remove
+        queue.remove                 queue remove
         queue.resume                 queue resume
         queue.stats                  queue stats
         queue.subscribe              queue consume

@@ -53,7 +53,7 @@ class ReleaseCompatibilityTest {
     private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
 
     /** The names whose removal has an upgrade step in CHANGELOG.md. */
-    private static final Pattern REMOVED = Pattern.compile("cli synap_queue_tail( .*)?");
+    private static final Pattern REMOVED = Pattern.compile("cli synap_queue_(tail|dead_remove)( .*)?");
 
     /** Fields that change over time or exist only at run time. */
     private static final Set<String> PASSING = Set.of(
@@ -104,7 +104,9 @@ class ReleaseCompatibilityTest {
                 if (data.equals("data-killed")) {
                     Set<String> offered = namesOf(server);
                     try (Stream<String> names = Files.lines(version.resolve("surface.txt"))) {
-                        names.filter(name -> !isOffered(name, offered) && !REMOVED.matcher(name).matches()).forEach(name -> broken.add("gone: " + name));
+                        names.filter(name -> !isOffered(name, offered)
+                                        && !REMOVED.matcher(name).matches())
+                                .forEach(name -> broken.add("gone: " + name));
                     }
                 }
             } finally {
