@@ -28,7 +28,6 @@ _DEPTH_MAX = 64
 _DEPTH_OF_DATA = 5
 _NAME_BYTES_MAX = 65_535
 _INTEGER_MAX = 10**400 - 1
-_BARE_NUMBER_CHARS_MAX = 15
 _NEGATIVE_ZERO = re.compile(r"-0\.0(?![0-9])")
 _CONTAINERS = (dict, list, tuple)
 _WITH_DURATIONS = (timedelta, dict)
@@ -132,10 +131,6 @@ def field(name: str, value: object, exact: bool) -> Fields:
     if not exact:
         return {name: value}
     text = json_text(value, exact)
-    if isinstance(value, int | float) and len(text) > _BARE_NUMBER_CHARS_MAX:
-        raise ValueError(
-            f"a number with more than {_BARE_NUMBER_CHARS_MAX} characters would arrive as text: put it into a list"
-        )
     if (isinstance(value, float) and "e" in text) or _NEGATIVE_ZERO.search(text):
         # The server's parser drops the sign of zero, and expands exponents. It sends bytes that are JSON as JSON.
         check_readable(value, _DEPTH_OF_DATA)

@@ -40,14 +40,13 @@ class ValueTest(ClientTest):
         self.assertEqual(self.client.queues.receive(name)[0].json(), converted)
         self.assertEqual([event.data for event in self.client.rooms.read(name).events], [converted])
 
-    def test_long_number_arrives_as_text_unless_values_are_exact(self) -> None:
+    def test_long_number_arrives_as_a_number(self) -> None:
         with self.client.pubsub.subscribe(self.name) as messages:
-            for publish in (self.exact.rooms.publish, self.exact.pubsub.publish):
-                self.assertRaises(ValueError, publish, self.name, SECONDS)
-            for publish in (self.client.rooms.publish, self.client.pubsub.publish):
-                publish(self.name, SECONDS)
-            self.assertEqual(take(messages, Message).payload, str(SECONDS))
-        self.assertEqual([event.data for event in self.client.rooms.read(self.name).events], [str(SECONDS)])
+            for client in (self.client, self.exact):
+                client.rooms.publish(self.name, SECONDS)
+                client.pubsub.publish(self.name, SECONDS)
+                self.assertEqual(take(messages, Message).payload, SECONDS)
+        self.assertEqual([event.data for event in self.client.rooms.read(self.name).events], [SECONDS, SECONDS])
 
     def test_exact_values_keep_exponents_and_the_sign_of_zero(self) -> None:
         with self.client.pubsub.subscribe(self.name) as messages:

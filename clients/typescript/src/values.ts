@@ -9,9 +9,6 @@ export interface ValueRules {
   readonly exactValues: boolean;
 }
 
-/** The server returns a longer number as a string, if it is all the data of an event. */
-const BARE_NUMBER_CHARS_MAX = 15;
-
 /** The JSON text that is read as an equal value; throws if there is none. Without `exactValues`, it may be converted. */
 export function exactJson(value: unknown, { exactValues }: ValueRules): string {
   if (!exactValues) return jsonText(value, losslessJson);
@@ -57,9 +54,6 @@ export function contentField(name: string, value: unknown, rules: ValueRules): F
   if (value === undefined || typeof value === 'string' || isBytes(value)) return field(name, value);
   const text = exactJson(value, rules);
   if (!rules.exactValues) return { [name]: new RawJson(text) };
-  if (/^[-\d]/.test(text) && text.length > BARE_NUMBER_CHARS_MAX) {
-    throw invalid(`the number ${text.slice(0, 40)} would arrive as a string; put it into an object`);
-  }
   // The server's parser drops the sign of zero, and writes a short exponent in a form that can be longer.
   if (!/-0\.0\b|^[-\d].*e/.test(text)) return { [name]: new RawJson(text) };
   checkParserLimits(text);

@@ -34,6 +34,8 @@ const EQUAL: unknown[] = [
   [-0, 0],
   -0,
   1.234567891e-7,
+  0.1 + 0.2,
+  2n ** 53n + 1n,
   JSON.parse('{"__proto__": {"a": 1}, "constructor": 2, "": 3}'),
   { text: '$& $1 "quoted" \\', value_base64: '/w==' },
 ];
@@ -67,7 +69,7 @@ describe.each(Object.entries(ROUTES))('through a %s', (route, echo) => {
   test('without exactValues, values are converted as by JSON.stringify', async () => {
     const read = await echo(plainClient(), [new Date(0), NaN, undefined, 1e20, 1.2345678901234567e20], name());
     expect(read).toEqual(['1970-01-01T00:00:00.000Z', null, null, 1e20, 1.2345678901234567e20]);
-    expect(Number(await echo(plainClient(), 0.1 + 0.2, name()))).toBe(0.1 + 0.2);
+    expect(await echo(plainClient(), 0.1 + 0.2, name())).toBe(0.1 + 0.2);
   });
 
   test.each(['websocket', 'http'] as const)('without exactValues, no content is lost over %s', async (transport) => {
@@ -151,7 +153,7 @@ test('what the server cannot parse fails only its own call', async () => {
   await synap.rooms.create(room);
   const waiting = synap.rooms.read(room, { waitMs: 25_000 });
   const nested = (depth: number, value: unknown): unknown => (depth === 0 ? value : [nested(depth - 1, value)]);
-  for (const data of [nested(63, 1), nested(65, -0), [10n ** 400n], { ['k'.repeat(65_536)]: 1 }, 0.1 + 0.2]) {
+  for (const data of [nested(63, 1), nested(65, -0), [10n ** 400n], { ['k'.repeat(65_536)]: 1 }]) {
     expect((await failure(synap.rooms.publish(room, { data }))).code).toBe('INVALID_ARGUMENT');
   }
   expect(() => synap.presence.join(room, 'ann', { info: 'x'.repeat(1 << 20) })).toThrow('messageBytesMax');

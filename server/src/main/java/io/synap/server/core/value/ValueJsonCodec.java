@@ -14,13 +14,10 @@ import org.jspecify.annotations.Nullable;
  * its compact text, and {@code value_base64} as the decoded bytes.
  *
  * <p>Output: UTF-8 text is written as a string, and other bytes as base64 in a field with the suffix {@code _base64}.
- * Where the hivellm/synap-compatible API parses stored values ({@code mget}, {@code old_value}), {@link #writeAsJson}
- * does the same.
+ * Where the hivellm/synap-compatible API parses stored values ({@code mget}, {@code old_value}), {@link
+ * #writeUntypedAsJson} does the same.
  */
 public final class ValueJsonCodec {
-    /** Numbers with at most this many characters are exact in every client. */
-    private static final int EXACT_NUMBER_CHARS_MAX = 15;
-
     private ValueJsonCodec() {}
 
     /** Copies the value from a request's fields. */
@@ -110,6 +107,15 @@ public final class ValueJsonCodec {
         out.endObject();
     }
 
+    /** Like {@link #writeAsJson}, for a value that may be text: a number that a double would change is a string. */
+    public static void writeUntypedAsJson(ResultEncoder out, long address, int length) {
+        if (UntypedNumbers.needsQuotes(address, length)) {
+            out.text(address, length);
+        } else {
+            writeAsJson(out, address, length);
+        }
+    }
+
     /** Writes stored JSON as JSON, and any other value as a string. */
     public static void writeAsJson(ResultEncoder out, long address, int length) {
         if (Utf8.isValid(address, length) && isEmbeddableJson(address, length)) {
@@ -140,7 +146,7 @@ public final class ValueJsonCodec {
 
     /**
      * Whether a stored text can be written as JSON. Quoted strings cannot: strings are stored without quotes, so the
-     * quotes belong to the text. Long numbers cannot, because clients would round them.
+     * quotes belong to the text.
      */
     private static boolean isEmbeddableJson(long address, int length) {
         if (length == 0) {
@@ -154,7 +160,6 @@ public final class ValueJsonCodec {
             case 't', 'f', 'n' -> length <= 5 && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
             default ->
                 (first == '-' || (first >= '0' && first <= '9'))
-                        && length <= EXACT_NUMBER_CHARS_MAX
                         && last >= '0'
                         && last <= '9'
                         && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));

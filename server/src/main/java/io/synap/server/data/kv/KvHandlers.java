@@ -98,7 +98,7 @@ final class KvHandlers {
         NativeByteString old = adapter.oldValue();
         if (fields.flag(KvFields.RETURN_OLD) && old != null) {
             out.name("old_value");
-            ValueJsonCodec.writeAsJson(out, old.address(), old.length());
+            ValueJsonCodec.writeUntypedAsJson(out, old.address(), old.length());
         }
         out.endObject();
     }
@@ -223,7 +223,7 @@ final class KvHandlers {
             if (entry == 0) {
                 target.nullValue();
             } else {
-                ValueJsonCodec.writeAsJson(
+                ValueJsonCodec.writeUntypedAsJson(
                         target, replies.valueReader.address(entry), KeyValueEntry.valueLength(entry));
             }
         });

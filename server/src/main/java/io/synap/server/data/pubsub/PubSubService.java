@@ -11,6 +11,7 @@ import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.RedisClusterAddress;
+import io.synap.server.core.value.UntypedNumbers;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -313,9 +314,9 @@ public final class PubSubService {
 
     // Messages
 
-    /** Like {@link #createMessage(byte[], byte[], boolean, Map)}, for a payload that is not a JSON string. */
+    /** Like {@link #createMessage(byte[], byte[], boolean, Map)}, for a payload without a type. */
     public PubSubMessage createMessage(byte[] channel, byte[] payload, Map<String, String> headers) {
-        return createMessage(channel, payload, /* jsonString= */ false, headers);
+        return createMessage(channel, payload, UntypedNumbers.needsQuotes(payload), headers);
     }
 
     /**

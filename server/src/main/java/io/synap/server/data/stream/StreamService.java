@@ -18,6 +18,7 @@ import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.protocol.oplog.StreamOperation.Trim;
 import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.UntypedNumbers;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -256,9 +257,14 @@ public final class StreamService {
         return field(name.address(), name.length(), value.address(), value.length());
     }
 
-    /** Adds a field, whose name and value are at native addresses, to the last event. */
+    /**
+     * Adds a field without a type to the last event. Its name and value are at native addresses. Data that JSON readers
+     * would round is marked as text.
+     */
     public StreamService field(long name, int nameLength, long value, int valueLength) {
-        return field(StreamEventFieldFormat.codeOf(name, nameLength), name, nameLength, value, valueLength);
+        int code = StreamEventFieldFormat.codeOf(name, nameLength);
+        boolean isText = code == StreamEventFieldFormat.DATA && UntypedNumbers.needsQuotes(value, valueLength);
+        return field(isText ? StreamEventFieldFormat.DATA_TEXT : code, name, nameLength, value, valueLength);
     }
 
     /** Adds a field with a predefined name to the last event, see {@link StreamEventFieldFormat}. */

@@ -85,6 +85,20 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
+    void untypedNumberIsAStringOnlyIfADoubleWouldChangeIt() {
+        RecordingSubscriptionSink client = client(10, "{'channels':['a']}");
+
+        pubSub.publish(pubSub.createMessage(bytes("a"), bytes("1700000000000000"), Map.of()));
+        pubSub.publish(pubSub.createMessage(bytes("a"), bytes("9007199254740993"), Map.of()));
+        pubSub.publish(pubSub.createMessage(bytes("a"), bytes("9007199254740993"), /* jsonString= */ false, Map.of()));
+
+        Eventually.until(() -> client.events().size() == 3);
+        assertThat(client.events())
+                .map(event -> event.get("payload").toString())
+                .containsExactly("1700000000000000", "\"9007199254740993\"", "9007199254740993");
+    }
+
+    @Test
     void messageMatchingSeveralPatternsIsDeliveredOnce() {
         RecordingSubscriptionSink client = client(10, "{'channels':['a.b','a.*','a.>','other']}");
         publish("a.b", "one");
