@@ -6,7 +6,7 @@ public record WindowsConfig(
         @Setting(
                 value = "10",
                 range = "1..30",
-                about = "Allowed lateness of a request record, in minutes after the request's start.")
+                about = "Minutes for which a window stays open; a later record counts in the oldest open window.")
         int graceMinutes,
 
         @Setting(

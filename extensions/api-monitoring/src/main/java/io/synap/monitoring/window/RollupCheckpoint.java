@@ -47,8 +47,8 @@ record RollupCheckpoint(
      * The cumulative counters of the rollup.
      *
      * @param folded the records that were aggregated
-     * @param late the records skipped because their window was closed
-     * @param future the records skipped because their time was too far ahead
+     * @param late the records counted in a later window, because theirs was closed
+     * @param future the records counted at their arrival, because their time was too far ahead
      * @param lostBatches batches that were corrupt or were removed before they were read
      */
     record Counts(long folded, long late, long future, long lostBatches) {

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The request rollup settings, documented in the {@code monitor.windows} configuration section. Immutable.
  *
- * @param grace the allowed lateness of a record, measured from the start of its request
+ * @param grace how long a window stays open after its end
  */
 public record RollupSettings(
         Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {

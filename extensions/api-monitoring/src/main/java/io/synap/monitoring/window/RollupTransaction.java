@@ -241,18 +241,23 @@ final class RollupTransaction {
         inputOffset = next;
     }
 
-    /** Lateness is measured against ingestion time, so a processing backlog does not make records late. */
+    /**
+     * Counts each record in the window of its start, or else of its end, or else in the nearest open window. Lateness is
+     * measured against ingestion time, so a processing backlog does not make records late.
+     */
     private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
         long earliest = Math.max(previousCheckpoint.closedMs(), receivedMillis - graceMillis);
         try {
             RequestRecordDecoder.forEachSummary(event, record -> {
-                if (record.timeMillis() < earliest) {
-                    lateRecords++;
-                } else if (record.timeMillis() > receivedMillis + CLOCK_SKEW_MILLIS_MAX) {
+                long millis = record.timeMillis();
+                if (millis < earliest) {
+                    millis = Math.min(millis + record.durationMicros() / 1000, receivedMillis);
+                    lateRecords += millis < earliest ? 1 : 0;
+                } else if (millis > receivedMillis + CLOCK_SKEW_MILLIS_MAX) {
+                    millis = receivedMillis;
                     futureRecords++;
-                } else {
-                    aggregateRecord(record);
                 }
+                aggregateRecord(record, Math.max(millis, earliest));
             });
         } catch (IllegalArgumentException e) {
             LOG.warn("the request rollup skips the rest of a batch: {}", e.getMessage());
@@ -260,9 +265,9 @@ final class RollupTransaction {
         }
     }
 
-    private void aggregateRecord(HttpRequestRecord record) {
+    private void aggregateRecord(HttpRequestRecord record, long windowMillis) {
         Map<EndpointKey, RequestAggregate> series = aggregatesByMinute.computeIfAbsent(
-                RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
+                RollupResolution.MINUTE.floor(windowMillis), _ -> new LinkedHashMap<>());
         EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
         RequestAggregate aggregate = series.computeIfAbsent(endpoint, _ -> new RequestAggregate());
         // For an endpoint's first record, add the size of its route string. Otherwise subtract the aggregate's old
@@ -295,7 +300,7 @@ final class RollupTransaction {
                         previousCheckpoint.closedMs(),
                         open,
                         counts));
-        counters.aggregated.add(aggregatedRecords);
+        counters.aggregated.add(aggregatedRecords - lateRecords - futureRecords);
         counters.late.add(lateRecords);
         counters.future.add(futureRecords);
         counters.lostBatches.add(lostBatches);

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The watermark up to which windows may be closed. It follows a forward clock jump only after the jump has persisted.
- * Closed windows reject records, so a clock that is briefly a day ahead would otherwise make all records late until
+ * Closed windows take no records, so a clock that is briefly a day ahead would otherwise make all records late until
  * midnight. Thread-safe.
  */
 final class RollupWatermark {

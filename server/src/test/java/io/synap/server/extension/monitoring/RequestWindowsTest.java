@@ -108,13 +108,9 @@ class RequestWindowsTest {
         traffic.at(DAY - MINUTE);
         traffic.send(1, "/a", 200, 1);
         traffic.at(DAY + 5 * MINUTE);
-        traffic.send(
-                request(traffic.start + DAY - 1, "/a", 200, 1),
-                request(traffic.start + DAY, "/a", 200, 1),
-                request(now() - 10 * MINUTE - 5_000, "/a", 200, 1),
-                request(now() + MINUTE + 1, "/a", 200, 1));
+        traffic.send(request(traffic.start + DAY - 1, "/a", 200, 1), request(traffic.start + DAY, "/a", 200, 1));
 
-        assertThat(traffic.status()).isEqualTo("3 1 1 0");
+        assertThat(traffic.status()).isEqualTo("3 0 0 0");
         // While they are open, partly sealed, and all sealed.
         for (long time : List.of(DAY + 5 * MINUTE, DAY + 10 * MINUTE, DAY + 20 * MINUTE, 2 * DAY + HOUR)) {
             traffic.at(time);
@@ -129,6 +125,25 @@ class RequestWindowsTest {
                         .info()
                         .length())
                 .isOne();
+    }
+
+    @Test
+    void longLateAndFutureRequestsCountInTheNearestOpenWindow() {
+        traffic.at(HOUR + 30_000);
+        traffic.send(
+                request(now() - 30 * MINUTE, "/long", 504, 28.0 * MINUTE),
+                request(now() - 30 * MINUTE, "/late", 500, 1),
+                request(now() + 5 * MINUTE, "/future", 200, 1));
+
+        assertThat(traffic.status()).isEqualTo("3 1 1 0");
+        traffic.at(2 * HOUR);
+        traffic.process();
+        assertThat(rows(
+                        traffic.get("metrics", traffic.range(0, 2 * HOUR) + "&windowSize=1m"),
+                        "endpoint",
+                        "windowStart"))
+                .map(row -> row.replaceAll(" .*T", " "))
+                .containsExactlyInAnyOrder("/late 00:50:00.000Z", "/long 00:58:00.000Z", "/future 01:00:00.000Z");
     }
 
     @Test
