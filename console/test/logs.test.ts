@@ -90,7 +90,7 @@ test('a preview says what is wrong with a file, and where it ends', async ({ pag
       [...content],
     );
   await drop(gzipSync(`${MARKUP}\n${'x'.repeat(1 << 20)}\n${'\n'.repeat(100_000)}`));
-  await shows(preview, /only the start of the file.*are truncated: 1 here.*100,000 lines in/);
+  await shows(preview, /only the start of the file.*100,000 lines in/);
   await shows(preview, MARKUP);
   await drop(gzipSync(shopLog(1500).join('\n')).subarray(0, -100));
   await shows(preview, /The preview ends early: the compressed file is damaged.*lines in/);

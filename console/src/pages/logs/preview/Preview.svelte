@@ -61,7 +61,7 @@
       <a href={formatsLink(project)}>add its format</a> before you upload it.
     </p>
   {/if}
-  {#if cutLines > 0}<p class="banner warn">Lines above 64 KiB are truncated: {count(cutLines)} here.</p>{/if}
+  {#if cutLines > 0}<p class="banner warn">The last entry of the export breaks off.</p>{/if}
   {#if entries.length > 0}
     <Facts
       facts={[

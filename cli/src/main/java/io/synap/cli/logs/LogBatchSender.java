@@ -13,11 +13,12 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Sends the batches of {@code logs send} at least once. The server does not deduplicate them, so a batch whose reply is
- * lost can be stored twice. Confined to one run.
+ * Sends the batches of {@code logs send}. Each has an id, by which the server recognizes a batch that is resent after a
+ * lost reply. Confined to one run.
  */
 final class LogBatchSender {
     static final CliParameter<Duration> RETRY_FOR = CliParameter.time(
@@ -26,10 +27,7 @@ final class LogBatchSender {
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /**
-     * Limits resends after an unknown outcome. Each can store a duplicate, for example if the server is slower than the
-     * deadline.
-     */
+    /** Limits resends after an unknown outcome, for example if the server is slower than the deadline. */
     private static final int RESENDS_MAX = 3;
 
     private final CliInvocation run;
@@ -46,16 +44,17 @@ final class LogBatchSender {
 
     /** Sends an empty batch to fail fast on a wrong address, project or credentials. */
     void probe() {
-        sendWithBackpressure(List.of());
+        sendWithBackpressure(List.of(), "");
     }
 
     void send(List<String> lines) {
         long retryNanos = run.get(RETRY_FOR).toNanos();
+        String batchId = UUID.randomUUID().toString();
         long firstFailureNanos = 0;
         int resends = 0;
         for (boolean isFirst = true; ; isFirst = false) {
             try {
-                sendWithBackpressure(lines);
+                sendWithBackpressure(lines, batchId);
                 return;
             } catch (UnavailableException | IndeterminateException e) {
                 long now = System.nanoTime();
@@ -70,7 +69,7 @@ final class LogBatchSender {
                 if (isOutcomeUnknown) {
                     resends++;
                     totals.merge("resent", (long) lines.size(), Long::sum);
-                    run.output().note(e.code() + "; lines resent (duplicates are possible): " + lines.size());
+                    run.output().note(e.code() + "; lines resent: " + lines.size());
                 } else if (isFirst) {
                     run.output().note("waiting: " + e.detail());
                 }
@@ -83,10 +82,11 @@ final class LogBatchSender {
      * Sends one batch. While the server rejects it because the project's ingest backlog is full, retries without a time
      * limit.
      */
-    private void sendWithBackpressure(List<String> lines) {
+    private void sendWithBackpressure(List<String> lines, String batchId) {
         for (boolean isFirst = true; ; isFirst = false) {
             try {
-                Value receipt = run.call("logs.ingest", run.request().texts("lines", lines));
+                Value receipt = run.call(
+                        "logs.ingest", run.request().texts("lines", lines).text("batch_id", batchId));
                 Stream.of("accepted", "rejected", "cut")
                         .forEach(name -> totals.merge(name, receipt.get(name).integer(), Long::sum));
                 return;

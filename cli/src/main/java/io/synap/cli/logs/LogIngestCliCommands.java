@@ -43,8 +43,8 @@ final class LogIngestCliCommands {
     private static final int BATCH_LINES_MAX = 5000;
     private static final int BATCH_CHARS_MAX = 256 << 10;
 
-    /** Exceeds the server's line length limit, so that the server still counts the line as truncated. */
-    private static final int LINE_CHARS_MAX = 128 << 10;
+    /** A longer line is sent as several lines, so that a batch fits into one WebSocket message. */
+    private static final int LINE_CHARS_MAX = 256 << 10;
 
     private LogIngestCliCommands() {}
 
@@ -135,14 +135,16 @@ final class LogIngestCliCommands {
         try (ProgressBar progress = invocation.output().progress("lines sent", 0)) {
             long chars = 0;
             for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
-                lines.add(decodeLine(line.get()));
-                chars += lines.getLast().length();
-                // Sends a batch when it is full, or when the next read would block.
-                if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
-                    sender.send(lines);
-                    progress.advance(lines.size());
-                    lines.clear();
-                    chars = 0;
+                for (String part : split(decodeLine(line.get()))) {
+                    lines.add(part);
+                    chars += part.length();
+                    // Sends a batch when it is full, or when the next read would block.
+                    if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
+                        sender.send(lines);
+                        progress.advance(lines.size());
+                        lines.clear();
+                        chars = 0;
+                    }
                 }
             }
             if (!lines.isEmpty()) {
@@ -172,9 +174,19 @@ final class LogIngestCliCommands {
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line)) {
             text = new String(line, Charset.forName("windows-1252"));
         }
-        // Truncates without splitting a surrogate pair.
-        return text.length() <= LINE_CHARS_MAX
-                ? text
-                : text.substring(0, text.offsetByCodePoints(LINE_CHARS_MAX - 1, 1));
+        return text;
+    }
+
+    /** Splits a line into parts of at most {@link #LINE_CHARS_MAX}, without splitting a surrogate pair. */
+    private static List<String> split(String line) {
+        List<String> parts = new ArrayList<>();
+        int from = 0;
+        while (line.length() - from > LINE_CHARS_MAX) {
+            int to = line.offsetByCodePoints(from + LINE_CHARS_MAX, -1);
+            parts.add(line.substring(from, to));
+            from = to;
+        }
+        parts.add(line.substring(from));
+        return parts;
     }
 }

@@ -50,7 +50,7 @@ public final class Preview {
     private final LogStreamParser parser = new LogStreamParser("", formats);
     private final LogLineBatcher batcher = new LogLineBatcher(formats, this::parseBatch);
     private final EntryTimeInheritance times = new EntryTimeInheritance(0);
-    private final List<String> lines = new ArrayList<>();
+    private final List<RawLogLine> lines = new ArrayList<>();
     private final long nowMillis;
     private final Receiver receiver;
     private int cutLines;
@@ -103,8 +103,9 @@ public final class Preview {
     }
 
     private boolean read(LogFileReader reader, int linesMax) throws IOException {
-        for (String line = reader.next(); line != null; line = reader.next()) {
-            if (lines.size() == linesMax) {
+        int wholeLines = 0;
+        for (RawLogLine line = reader.nextLine(); line != null; line = reader.nextLine()) {
+            if (!line.isRest() && wholeLines++ == linesMax) {
                 return false;
             }
             lines.add(line);
@@ -117,10 +118,10 @@ public final class Preview {
     private void parseLines() {
         DateOrderProbe dateOrder = new DateOrderProbe(nowMillis);
         for (int i = 0; i < lines.size() && dateOrder.needsMoreLines(); i++) {
-            dateOrder.add(lines.get(i));
+            dateOrder.add(lines.get(i).text());
         }
         for (int i = 0; i < lines.size(); i++) {
-            batcher.add(i == 0 ? dateOrder.firstLine(lines.get(i)) : RawLogLine.of(lines.get(i)));
+            batcher.add(i == 0 ? dateOrder.firstLine(lines.get(i).text()) : lines.get(i));
         }
         parseBatch(batcher.takePending());
     }

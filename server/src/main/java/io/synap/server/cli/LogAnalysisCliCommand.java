@@ -2,7 +2,6 @@ package io.synap.server.cli;
 
 import io.synap.cli.command.CliErrorReporter;
 import io.synap.logs.mining.file.FilePatternMiner;
-import io.synap.logs.parse.LogLineReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -52,9 +51,7 @@ final class LogAnalysisCliCommand {
                 System.err.println("synap: the file is a JSON or CSV export, so 'line' numbers its entries");
             }
             if (summary.cutLines() > 0) {
-                System.err.printf(
-                        "synap: %d of %d lines were read only up to %d bytes%n",
-                        summary.cutLines(), summary.lines(), LogLineReader.LINE_BYTES_MAX);
+                System.err.println("synap: the last entry of the export breaks off");
             }
             if (summary.evictedPatterns() > 0) {
                 System.err.printf(

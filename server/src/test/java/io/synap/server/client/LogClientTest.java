@@ -73,8 +73,8 @@ final class LogClientTest {
                 IntStream.range(0, 450).mapToObj(i -> "order " + i + " is paid").toList();
         assertThat(logs.send(project, "till", orders).accepted()).isEqualTo(450);
         assertThat(logs.send(project, "bank", List.of(FAILURE, "x ".repeat(40_000)))
-                        .cut())
-                .isEqualTo(1);
+                        .accepted())
+                .isEqualTo(2);
 
         Analysis analysis = analyse(logs, project);
         assertThat(analysis.records()).hasValue(452);

@@ -146,7 +146,7 @@ final class RequestRecordJsonDecoder {
         }
         boolean isTruncated = text(capture, name + "_truncated").equals("true")
                 || (body != null && body.length() > IngestTextDecoder.BYTES_MAX);
-        return new HttpCapture.Body(body == null ? "" : body.text(), encoding.equals("base64"), isTruncated);
+        return new HttpCapture.Body(body == null ? "" : body.startOfText(), encoding.equals("base64"), isTruncated);
     }
 
     /**

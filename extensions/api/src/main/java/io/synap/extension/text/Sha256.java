@@ -1,12 +1,13 @@
 package io.synap.extension.text;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HexFormat;
 
-/** Computes SHA-256 digests as strings. Stateless. */
+/** Computes SHA-256 digests. Stateless. */
 public final class Sha256 {
     private Sha256() {}
 
@@ -16,6 +17,11 @@ public final class Sha256 {
 
     public static String hex(String text) {
         return hex(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The first 64 bits of the digest. */
+    public static long prefix(byte[] bytes) {
+        return ByteBuffer.wrap(of(bytes)).getLong();
     }
 
     /** The Content-Security-Policy hash source for this element text. */

@@ -48,7 +48,7 @@ public final class LogCommandFields {
             "problems",
             JsonType.INTEGER,
             "Line counts by ingestion problem: cut (truncated), rejected, dropped, unparsed, wrong_time, failed,"
-                    + " ambiguous_date or out_of_order.");
+                    + " ambiguous_date, out_of_order or duplicate.");
     public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
     static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
     public static final Field ENTRY_COUNT = integer("count", "The number of entries.");

@@ -21,12 +21,14 @@ import io.synap.protocol.command.FieldSchema;
 /** The commands and fields of log ingestion. Immutable. */
 public final class LogIngestDescriptors {
     public static final Field LINES = array("lines", ANY, "The lines, as texts or objects.");
+    public static final Field BATCH_ID =
+            string("batch_id", "Identifies the call, so that a retry with the same lines stores nothing twice.");
     public static final Field INDEX = string("index", "The name of an index of Elasticsearch.");
 
     private static final FieldSchema LINE_COUNTS = FieldSchema.of(
             integer("accepted", "The number of lines that are stored."),
             integer("rejected", "The number of lines that are refused."),
-            integer("cut", "The number of lines that were too long, and are stored in part."),
+            integer("cut", "The number of lines that break off, or whose label names are too long."),
             LogCommandFields.ERRORS);
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SHIPPER =
@@ -34,7 +36,7 @@ public final class LogIngestDescriptors {
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec INGEST = SCOPED.write("logs.ingest", "Adds lines to a project.")
-            .takes(optional(SOURCE), LINES)
+            .takes(optional(SOURCE, BATCH_ID), LINES)
             .returns(LINE_COUNTS);
     public static final CommandSpec PUSH = SCOPED.write(
                     "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")

@@ -1,9 +1,9 @@
 package io.synap.logs.ingest;
 
 import io.synap.client.room.NewEvent;
+import io.synap.extension.text.Sha256;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.parse.LogLineBatcher;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
@@ -13,6 +13,7 @@ import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 
 /**
  * Collects the lines of one source into compressed batches and appends them to the project's input room, the stream
@@ -31,14 +33,17 @@ import java.util.Set;
  */
 public final class LogIngester {
     /** The limit on the total length of a line's attribute names and values. */
-    public static final int ATTRIBUTE_CHARS_MAX = 32 << 10;
+    private static final int ATTRIBUTE_CHARS_MAX = 32 << 10;
 
-    public static final int ATTRIBUTES_MAX = 128;
+    private static final int ATTRIBUTES_MAX = 128;
 
     /** The length limit of a stream name, which can include label names. */
     private static final int STREAM_CHARS_MAX = 8 << 10;
     /** The limit on pending batches, which are all appended by a single command. */
     private static final int BATCHES_MAX = 1000;
+
+    /** Separates the deduplication keys of a line's excess attributes from those of its parts. */
+    private static final long EXCESS_KEY_DISTANCE = 1L << 32;
 
     /** Capacity is polled, because commits of other projects can also free it. */
     private static final Duration CAPACITY_POLL_INTERVAL = Duration.ofMillis(200);
@@ -58,6 +63,12 @@ public final class LogIngester {
     private long pendingBytes;
     private long uncommittedLineCount;
     private long lastOffset = -1;
+    private int unbatchedLines;
+
+    /** The deduplication key of the next batch; 0 if the request has none. */
+    private long nextBatchKey;
+
+    private boolean batchKeyNeedsTimestamps;
 
     /**
      * @param source the id of the source or the file
@@ -87,8 +98,35 @@ public final class LogIngester {
      * @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit
      */
     public void add(RawLogLine logLine) {
-        batcher.add(truncateToLimits(logLine));
-        uncommittedLineCount++;
+        int lines = logLine.isRest() ? 0 : 1;
+        uncommittedLineCount += lines;
+        unbatchedLines += lines;
+        if (logLine.stream().length() <= STREAM_CHARS_MAX
+                && logLine.attributes().size() <= ATTRIBUTES_MAX
+                && countChars(logLine.attributes()) <= ATTRIBUTE_CHARS_MAX) {
+            batcher.add(logLine);
+        } else {
+            addWithExcessAttributes(logLine);
+        }
+    }
+
+    /**
+     * Makes the worker skip the lines of a request that repeats this body. Lines without a timestamp are never skipped,
+     * because their sender can log the same text again. Call before the first line.
+     */
+    public void deduplicateByContent(byte[] body) {
+        nextBatchKey = deduplicationKey(Sha256.hex(body));
+        batchKeyNeedsTimestamps = true;
+    }
+
+    /** Makes the worker skip the lines of a request that repeats this id. Call before the first line. */
+    public void deduplicateById(String id) {
+        nextBatchKey = deduplicationKey(id);
+    }
+
+    /** Returns the key by which the worker recognizes a repetition of this identity from this source. */
+    public long deduplicationKey(String identity) {
+        return Sha256.prefix((source + "\n" + identity).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Counts lines that were truncated or lost before reaching the ingester. */
@@ -117,7 +155,7 @@ public final class LogIngester {
 
     /** The number of lines that are in no complete batch yet. */
     public int unbatchedLines() {
-        return batcher.pendingLines();
+        return unbatchedLines;
     }
 
     /** The number of complete, unappended batches. */
@@ -194,41 +232,41 @@ public final class LogIngester {
         if (sealedBatches.size() == BATCHES_MAX) {
             throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
         }
+        boolean hasKey = nextBatchKey != 0
+                && (!batchKeyNeedsTimestamps || lines.stream().allMatch(line -> line.timeNanos() != 0));
         sealedBatches.add(new RawLineBatch(
                         source, zone, position, last, FILE_PROTOCOLS.contains(protocol), batchProblems, lines, formats)
-                .toEvent());
+                .toEvent(hasKey ? nextBatchKey : 0));
+        nextBatchKey += nextBatchKey == 0 ? 0 : 1;
+        unbatchedLines -= (int) lines.stream().filter(line -> !line.isRest()).count();
         pendingBytes +=
                 sealedBatches.getLast().data().length + (long) formats.json().length();
         batchProblems.clear();
     }
 
-    private RawLogLine truncateToLimits(RawLogLine line) {
-        Map<String, String> attributes = line.attributes();
-        if (line.text().length() <= LogLineReader.LINE_BYTES_MAX
-                && line.stream().length() <= STREAM_CHARS_MAX
-                && attributes.size() <= ATTRIBUTES_MAX
-                && countChars(attributes) <= ATTRIBUTE_CHARS_MAX) {
-            return line;
-        }
-        Map<String, String> truncatedAttributes = new LinkedHashMap<>();
+    /** Adds a line with the attributes that fit, and then the others in full as a further part, with a line for each. */
+    private void addWithExcessAttributes(RawLogLine line) {
+        Map<String, String> fitting = new LinkedHashMap<>();
+        StringJoiner excess = new StringJoiner("\n");
         long remainingChars = ATTRIBUTE_CHARS_MAX;
-        for (Map.Entry<String, String> attribute : attributes.entrySet()) {
+        for (Map.Entry<String, String> attribute : line.attributes().entrySet()) {
             long remaining = remainingChars - attribute.getKey().length();
-            if (remaining > 0 && truncatedAttributes.size() < ATTRIBUTES_MAX) {
+            if (remaining > 0 && fitting.size() < ATTRIBUTES_MAX) {
                 // A value gets at most half of the remaining budget, which leaves space for later attributes.
                 String value = TextTruncation.truncate(attribute.getValue(), (int) (remaining + 1) / 2);
-                truncatedAttributes.put(attribute.getKey(), value);
+                fitting.put(attribute.getKey(), value);
                 remainingChars = remaining - value.length();
             }
+            if (!attribute.getValue().equals(fitting.get(attribute.getKey()))) {
+                excess.add(attribute.getKey() + "=" + attribute.getValue());
+            }
         }
-        String text = TextTruncation.truncate(line.text(), LogLineReader.LINE_BYTES_MAX);
         String stream = TextTruncation.truncate(line.stream(), STREAM_CHARS_MAX);
-        countProblem(
-                IngestProblem.CUT,
-                text.equals(line.text()) && stream.equals(line.stream()) && truncatedAttributes.equals(attributes)
-                        ? 0
-                        : 1);
-        return new RawLogLine(text, stream, line.timeNanos(), truncatedAttributes, line.whole());
+        countProblem(IngestProblem.CUT, stream.equals(line.stream()) ? 0 : 1);
+        long key = line.deduplicationKey();
+        RawLogLine fitted = new RawLogLine(line.text(), stream, line.timeNanos(), fitting, line.whole(), key);
+        batcher.add(fitted);
+        batcher.add(fitted.rest(excess.toString()).withDeduplicationKey(key == 0 ? 0 : key + EXCESS_KEY_DISTANCE));
     }
 
     private static long countChars(Map<String, String> attributes) {

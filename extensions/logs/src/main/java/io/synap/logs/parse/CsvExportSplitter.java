@@ -235,15 +235,15 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     @Override
-    public @Nullable String next() {
-        isTruncated = false;
+    @Nullable
+    String readNext() {
         for (Row row = readRow(position); row != null; row = readRow(position)) {
             int from = position;
             position = row.end < text.length && text.isLineEnd(row.end) ? row.end + 1 : row.end;
             if (!isNonDataRow(row.cells)) {
                 // A row with at most half of the columns is returned as plain text.
                 return 2 * row.cells.size() > header.size()
-                        ? truncateToLimit(toJson(row.cells))
+                        ? shortenAndKeepRest(toJson(row.cells))
                         : text.decode(from, row.end);
             }
         }

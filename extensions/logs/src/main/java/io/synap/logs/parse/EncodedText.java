@@ -40,6 +40,18 @@ public final class EncodedText {
                 : (bytes[2 * index + highByte] & 0xff) << 8 | (bytes[2 * index + 1 - highByte] & 0xff);
     }
 
+    /** The code units of the character that starts at the index; 0 if the index is inside a character. */
+    int characterUnitsAt(int index) {
+        int unit = at(index);
+        if (unitBytes == 2) {
+            return Character.isHighSurrogate((char) unit) ? 2 : Character.isLowSurrogate((char) unit) ? 0 : 1;
+        }
+        // Windows-1252 has long runs of bytes that UTF-8 allows only three times in a row.
+        boolean isInside = unit >> 6 == 2
+                && (index < 3 || Math.max(at(index - 1), Math.max(at(index - 2), at(index - 3))) >= 0xc0);
+        return isInside ? 0 : unit < 0xc0 ? 1 : unit < 0xe0 ? 2 : unit < 0xf0 ? 3 : 4;
+    }
+
     boolean isLineEnd(int index) {
         int unit = at(index);
         return unit == '\n' || unit == '\r' || unit == END;

@@ -21,6 +21,10 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     EncodedText text = new EncodedText(new byte[0], 0, UTF_8, /* isLastChunk= */ false);
     int position;
     boolean isTruncated;
+    boolean isRest;
+
+    /** The text that follows a shortened entry; empty if none is pending. */
+    String pendingRest = "";
 
     ExportSplitter() {}
 
@@ -43,8 +47,32 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
         position = offsetBytes / chunk.unitBytes;
     }
 
-    /** Returns the next entry, or null if the chunk has no further complete entry. */
-    public abstract @Nullable String next();
+    /**
+     * Returns the next entry, or null if the chunk has no further complete entry. A long entry is first returned with
+     * shortened strings, so that the parser sees all its fields. Its whole text follows as {@linkplain #isRest rests}.
+     */
+    public final @Nullable String next() {
+        isTruncated = false;
+        isRest = hasPendingRest();
+        if (!isRest) {
+            return readNext();
+        }
+        String rest = pendingRest;
+        pendingRest = "";
+        return rest;
+    }
+
+    abstract @Nullable String readNext();
+
+    /** Whether the last result of {@link #next} continues the entry before it. */
+    public final boolean isRest() {
+        return isRest;
+    }
+
+    /** Whether {@link #next} has a result that lies before {@link #offset}, and that a saved state would lose. */
+    public final boolean hasPendingRest() {
+        return !pendingRest.isEmpty();
+    }
 
     public abstract String save();
 
@@ -53,7 +81,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
         return position * text.unitBytes;
     }
 
-    /** Whether the last entry is incomplete. */
+    /** Whether the last entry breaks off at the end of the file. */
     public final boolean isTruncated() {
         return isTruncated;
     }
@@ -68,13 +96,18 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
         return entry.timeNanos() != 0 || entry.level() != LogEntryLevel.UNKNOWN;
     }
 
+    /** Returns a line of JSON. If it is long, returns its shortened form, and keeps the whole text as the rest. */
+    final String shortenAndKeepRest(String json) {
+        pendingRest = json.length() > LogLineReader.LINE_BYTES_MAX ? json : "";
+        return shorten(json);
+    }
+
     /** Fits a line of JSON into the limit. Long strings are cut first, so that the fields after them stay. */
-    final String truncateToLimit(String json) {
+    static String shorten(String json) {
         String line = json;
         for (int charsMax : STRING_CHARS_MAX) {
             if (line.length() > LogLineReader.LINE_BYTES_MAX) {
                 line = compact(line, charsMax);
-                isTruncated = true;
             }
         }
         return TextTruncation.truncate(line, LogLineReader.LINE_BYTES_MAX);

@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -105,23 +106,41 @@ final class JsonExportSplitter extends ExportSplitter {
         return "json " + depth + " " + entryDepth + " " + inString;
     }
 
-    /**
-     * Returns the next entry of the current chunk, or null if more input is needed. Sets {@code isTruncated} if the
-     * entry was cut.
-     */
     @Override
-    public @Nullable String next() {
-        isTruncated = false;
+    @Nullable
+    String readNext() {
         String entry = null;
         for (int previousPosition = -1; entry == null && previousPosition < position && position < text.length; ) {
             previousPosition = position;
-            if (inString || depth != entryDepth) {
+            if (isInsideEntry()) {
+                entry = readRestOfEntry(position);
+                isRest = entry != null;
+            } else if (inString || depth != entryDepth) {
                 skipUnitTrackingNesting();
             } else {
                 entry = readToken();
             }
         }
         return entry;
+    }
+
+    /** Whether the position is in an entry that has exceeded the lookahead. */
+    private boolean isInsideEntry() {
+        return entryDepth != IN_ENVELOPE && (inString || depth != entryDepth);
+    }
+
+    /** Consumes about one line length of such an entry. Returns the text since {@code from}, or null if there is none. */
+    private @Nullable String readRestOfEntry(int from) {
+        for (int previousPosition = -1; previousPosition < position && position < text.length && isInsideEntry(); ) {
+            previousPosition = position;
+            int characterUnits = text.characterUnitsAt(position);
+            boolean isFull = position - from >= LogLineReader.LINE_BYTES_MAX;
+            if (characterUnits > 0 && (isFull || text.needsMoreInput(position + characterUnits - 1))) {
+                break;
+            }
+            skipUnitTrackingNesting();
+        }
+        return position == from ? null : text.decode(from, position);
     }
 
     /** Consumes one token and returns it if it is an entry. Does not advance if more input is needed. */
@@ -171,18 +190,19 @@ final class JsonExportSplitter extends ExportSplitter {
             return recoverAsPlainText(value.end);
         }
         String json = text.decode(from, value.end);
-        isTruncated = value.ending != StopReason.COMPLETE;
-        if (isTruncated) {
-            // Consume the opening character, so that the next call skips the rest of the value.
+        boolean isString = text.at(from) == '"';
+        if (value.ending == StopReason.TOO_LONG) {
+            // Consume the opening character, so that the next calls return the rest of the value.
             skipUnitTrackingNesting();
+            pendingRest = Objects.requireNonNull(readRestOfEntry(from));
+            json = shorten(compact(json, Integer.MAX_VALUE));
         } else {
+            isTruncated = value.ending != StopReason.COMPLETE;
             position = value.end;
+            json = compact(json, Integer.MAX_VALUE);
+            json = isString ? json : shortenAndKeepRest(json);
         }
-        if (text.at(from) != '"') {
-            return truncateToLimit(compact(json, Integer.MAX_VALUE));
-        }
-        String string = truncateToLimit(json);
-        return CharScanner.unescape(string, 1, string.length() - 1).stripTrailing();
+        return isString ? CharScanner.unescape(json, 1, json.length() - 1).stripTrailing() : json;
     }
 
     /** Reads past a syntax error, to the end of its line or to the next object. */
@@ -206,7 +226,7 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /**
-     * Skips one code unit of an envelope or an oversized entry, tracking strings and nesting. Sets {@link #entryDepth}
+     * Consumes one code unit of an envelope or an oversized entry, tracking strings and nesting. Sets {@link #entryDepth}
      * on reaching the entry array. Does not advance if more input is needed.
      */
     private void skipUnitTrackingNesting() {

@@ -73,8 +73,19 @@ public final class LogFileReader {
         return entry;
     }
 
-    /** The number of truncated lines or entries. */
+    /** Whether the last result of {@link #next} continues the line or entry before it. */
+    public boolean isRest() {
+        return export == null ? Objects.requireNonNull(lines).isRest() : export.isRest();
+    }
+
+    /** Returns the result of {@link #next} as a line, which is marked if it continues the one before it. */
+    public @Nullable RawLogLine nextLine() throws IOException {
+        String text = next();
+        return text == null ? null : RawLogLine.of(text).asRestIf(isRest());
+    }
+
+    /** The number of entries that break off at the end of an export. */
     public long cutLines() {
-        return lines == null ? truncatedEntries : lines.cutLines();
+        return truncatedEntries;
     }
 }

@@ -56,8 +56,26 @@ public final class LogLineBatcher {
         this.sink = sink;
     }
 
-    /** Adds a line, after passing on the batches that end before it. */
+    /** Adds a line, after passing on the batches that end before it. A long line is split into parts. */
     public void add(RawLogLine line) {
+        String text = line.text();
+        if (text.length() <= LogLineReader.LINE_BYTES_MAX) {
+            // A reader's last part is empty if only the carriage return was left for it.
+            if (!text.isEmpty() || !line.isRest()) {
+                addPart(line);
+            }
+            return;
+        }
+        RawLogLine part = line;
+        for (int from = 0, to; from < text.length(); from = to) {
+            to = Math.min(text.length(), from + LogLineReader.LINE_BYTES_MAX);
+            to -= to < text.length() && Character.isHighSurrogate(text.charAt(to - 1)) ? 1 : 0;
+            part = from == 0 ? line.withText(text.substring(0, to)) : part.rest(text.substring(from, to));
+            addPart(part);
+        }
+    }
+
+    private void addPart(RawLogLine line) {
         Guess guess = line.whole() ? Guess.STARTS : guess(line.text());
         if (guess == Guess.STARTS && fillRatio() >= NEARLY_FULL && !line.whole() && !parserStartsEntryAt(line)) {
             guess = Guess.CONTINUES;

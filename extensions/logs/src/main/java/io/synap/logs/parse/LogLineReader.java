@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * line. Confined to one thread.
  */
 public final class LogLineReader {
-    /** The line length limit. Longer lines are truncated. */
+    /** The length limit of a line in one record. Longer lines are split into parts. */
     public static final int LINE_BYTES_MAX = 64 << 10;
 
     /**
@@ -44,7 +44,12 @@ public final class LogLineReader {
 
     private int position;
     private int limit;
-    private long cutLines;
+
+    /** The length of the character at the start of {@link #line} that did not fit into the last part. */
+    private int carriedBytes;
+
+    private boolean hasRest;
+    private boolean isRest;
 
     /** Reads the start of the input, to find its format. */
     public LogLineReader(InputStream input) throws IOException {
@@ -91,9 +96,12 @@ public final class LogLineReader {
         return mark == BYTE_ORDER_MARK || bigEndianPairs > pairs / 2 ? UTF_16BE : UTF_8;
     }
 
-    /** Returns the next line without its terminator, or null at the end. */
+    /** Returns the next line without its terminator, or the next part of a long line, or null at the end. */
     public @Nullable String next() throws IOException {
-        long length = 0;
+        isRest = hasRest;
+        hasRest = false;
+        int length = carriedBytes;
+        carriedBytes = 0;
         int nulRunBytes = 0;
         boolean ended = false;
         while (!ended && (position < limit || fill())) {
@@ -103,9 +111,10 @@ public final class LogLineReader {
             int stop = nextTerminatorOrNul();
             boolean stoppedAtNul = isNulAt(stop);
             int end = stoppedAtNul ? stop + terminator.length : stop;
-            if (length < LINE_BYTES_MAX) {
-                appendToLine((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
+            if (end - position > LINE_BYTES_MAX - length) {
+                return takeFullPart(length);
             }
+            appendToLine(length, end - position);
             length += end - position;
             // Track the length of the current run of NUL bytes; any text in between resets it.
             nulRunBytes = (stop == position ? nulRunBytes : 0) + end - stop;
@@ -113,8 +122,40 @@ public final class LogLineReader {
             position = Math.min(limit, stop + terminator.length);
         }
         length -= nulRunBytes == HOLE_BYTES ? nulRunBytes : 0;
-        cutLines += length > LINE_BYTES_MAX ? 1 : 0;
-        return length == 0 && !ended ? null : text(line, 0, (int) Math.min(length, LINE_BYTES_MAX), charset);
+        return length == 0 && !ended ? null : text(line, 0, length, charset);
+    }
+
+    private String takeFullPart(int length) {
+        appendToLine(length, LINE_BYTES_MAX - length);
+        position += LINE_BYTES_MAX - length;
+        int end = lastCharacterBoundary(line, LINE_BYTES_MAX, charset);
+        String part = text(line, 0, end, charset);
+        carriedBytes = LINE_BYTES_MAX - end;
+        System.arraycopy(line, end, line, 0, carriedBytes);
+        hasRest = true;
+        return part;
+    }
+
+    /** Whether the last result of {@link #next} continues the line before it. */
+    public boolean isRest() {
+        return isRest;
+    }
+
+    /** Returns {@code end}, or the start of the character that it splits. At least three bytes must precede it. */
+    public static int lastCharacterBoundary(byte[] bytes, int end, Charset charset) {
+        if (!charset.equals(UTF_8)) {
+            int highByte = bytes[charset.equals(UTF_16LE) ? end - 1 : end - 2] & 0xff;
+            return Character.isHighSurrogate((char) (highByte << 8)) ? end - 2 : end;
+        }
+        for (int back = 1; back <= 3; back++) {
+            // The leading ones of a byte give the length of the character that it starts; one means that it starts
+            // none.
+            int leadingOnes = Integer.numberOfLeadingZeros(~bytes[end - back] << 24);
+            if (leadingOnes != 1) {
+                return leadingOnes > back ? end - back : end;
+            }
+        }
+        return end;
     }
 
     /** The text of one line without its line feed, for readers that find the ends of lines themselves. */
@@ -127,11 +168,6 @@ public final class LogLineReader {
             line = Arrays.copyOf(line, Math.min(LINE_BYTES_MAX, 2 * (offset + count)));
         }
         System.arraycopy(buffer, position, line, offset, count);
-    }
-
-    /** The number of lines longer than {@link #LINE_BYTES_MAX}. */
-    public long cutLines() {
-        return cutLines;
     }
 
     private boolean fill() throws IOException {
@@ -164,9 +200,7 @@ public final class LogLineReader {
      */
     private static String decodeWithFallback(byte[] line, int from, int length, Charset charset) {
         String text = decodeBytes(line, from, length, charset);
-        int firstReplacementIndex = text.indexOf(REPLACEMENT);
-        boolean isCutCharacter = length == LINE_BYTES_MAX && firstReplacementIndex == text.length() - 1;
-        if (firstReplacementIndex < 0 || isCutCharacter || !charset.equals(UTF_8)) {
+        if (text.indexOf(REPLACEMENT) < 0 || !charset.equals(UTF_8)) {
             return text;
         }
         // If re-encoding gives the same bytes, the replacement characters were in the log itself.

@@ -111,6 +111,11 @@ public final class LogStreamParser {
         int exceptionIndex = -1;
         for (int i = 0; i < lines.size(); i++) {
             RawLogLine line = lines.get(i);
+            if (line.isRest()) {
+                entryStarts.add(new EntryStart(new LogEntryBuilder(line.text()), i, true, output, true));
+                exceptionIndex = -1;
+                continue;
+            }
             LogEntryBuilder entryBuilder =
                     formatDetector.unwrapIntoBuilder(line.whole() ? withoutBlankStart(line.text()) : line.text());
             ProgramOutput lineOutput = getOrCreateOutputState(entryBuilder);
@@ -387,7 +392,8 @@ public final class LogStreamParser {
             }
             body = String.join("\n", texts);
         }
-        return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation || entryBuilder.resumesTrace);
+        int lineCount = end - start.line - (first.isRest() ? 1 : 0);
+        return entryBuilder.toEntry(first, body, lineCount, start.isContinuation || entryBuilder.resumesTrace);
     }
 
     private static void copyHeaderFields(LogEntryBuilder from, LogEntryBuilder to) {

@@ -9,7 +9,7 @@ import java.util.Map;
  * @param message the text without the header and continuation lines; patterns are mined from it
  * @param timeNanos epoch nanoseconds; 0 if the entry has no timestamp
  * @param format the format name, or {@link #UNPARSED}
- * @param lines the number of received lines in the entry
+ * @param lines the number of received lines that start in the entry; 0 for a further part of a long line
  * @param continuation whether this is the rest of an entry that was parsed earlier
  */
 public record ParsedLogEntry(

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** A line's ingest error type. Each source counts them, and so do the metrics. */
 public enum IngestProblem {
-    /** The line or its attributes exceeded a limit and were truncated. */
+    /** The line breaks off, or the names of its labels exceed their limit. */
     CUT,
     /** The line was malformed. The sender is notified if the protocol allows it. */
     REJECTED,
@@ -19,7 +19,9 @@ public enum IngestProblem {
     /** The order of day, month and year is a guess. */
     AMBIGUOUS_DATE,
     /** The written time contradicts the neighbouring entries. */
-    OUT_OF_ORDER;
+    OUT_OF_ORDER,
+    /** The line repeats one that is stored, and was skipped. */
+    DUPLICATE;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 

@@ -34,13 +34,22 @@ public record RawLineBatch(
     /** The type of the event. */
     public static final String TYPE = "lines";
 
+    private static final String KEY_FIELD = "deduplication_key";
+
+    /** The event of a batch whose repetitions cannot be recognized. */
     public NewEvent<byte[]> toEvent() {
+        return toEvent(0);
+    }
+
+    /** @param deduplicationKey equal for the repetitions of this batch; 0 if they cannot be recognized */
+    public NewEvent<byte[]> toEvent(long deduplicationKey) {
         NewEvent<byte[]> event = NewEvent.of(CompressedJsonLines.write(lines, RawLineBatch::write))
                 .type(TYPE)
                 .source(Utf8Text.wellFormed(source))
                 .field("zone", zone.getId());
         event = position.isEmpty() ? event : event.field("position", Utf8Text.wellFormed(position));
         event = formats.json().isEmpty() ? event : event.field("formats", formats.json());
+        event = deduplicationKey == 0 ? event : event.field(KEY_FIELD, Long.toString(deduplicationKey));
         event = last ? event.field("last", "true") : event;
         event = fromFile ? event.field("from_file", "true") : event;
         for (Map.Entry<IngestProblem, Long> problem : problems.entrySet()) {
@@ -75,6 +84,18 @@ public record RawLineBatch(
         return event.metadata().getOrDefault("source", "");
     }
 
+    /** The argument of {@link #toEvent(long)}. */
+    public static long deduplicationKeyOf(RoomEvent<byte[]> event) {
+        return Long.parseLong(event.fields().getOrDefault(KEY_FIELD, "0"));
+    }
+
+    /** Returns this batch with some of its lines, and counts the others as duplicates. */
+    public RawLineBatch withoutDuplicates(List<RawLogLine> kept, long duplicates) {
+        Map<IngestProblem, Long> allProblems = new LinkedHashMap<>(problems);
+        allProblems.put(IngestProblem.DUPLICATE, duplicates);
+        return new RawLineBatch(source, zone, position, last, fromFile, allProblems, kept, formats);
+    }
+
     static @Nullable String positionOf(RoomEvent<byte[]> event) {
         return event.fields().get("position");
     }
@@ -82,6 +103,7 @@ public record RawLineBatch(
     private static void write(RawLogLine line, JsonLineWriter json) {
         if (line.timeNanos() == 0
                 && !line.whole()
+                && line.deduplicationKey() == 0
                 && line.stream().isEmpty()
                 && line.attributes().isEmpty()) {
             json.text(line.text());
@@ -89,6 +111,9 @@ public record RawLineBatch(
         }
         json.raw("{\"text\":").text(line.text()).textIfAny(",\"stream\":", line.stream());
         json.raw(",\"time_ns\":").number(line.timeNanos()).raw(line.whole() ? ",\"whole\":true" : "");
+        if (line.deduplicationKey() != 0) {
+            json.raw(",\"key\":").number(line.deduplicationKey());
+        }
         json.raw(",\"attributes\":{").members(line.attributes()).raw("}}");
     }
 
@@ -100,6 +125,7 @@ public record RawLineBatch(
         String stream = "";
         long timeNanos = 0;
         boolean whole = false;
+        long key = 0;
         Map<String, String> attributes = Map.of();
         while (json.nextToken() == JsonToken.FIELD_NAME) {
             String name = json.currentName();
@@ -108,11 +134,12 @@ public record RawLineBatch(
                 case "text" -> text = json.getText();
                 case "stream" -> stream = json.getText();
                 case "time_ns" -> timeNanos = json.getLongValue();
+                case "key" -> key = json.getLongValue();
                 case "whole" -> whole = json.getBooleanValue();
                 case "attributes" -> attributes = CompressedJsonLines.readMembers(json);
                 default -> json.skipChildren();
             }
         }
-        return new RawLogLine(text, stream, timeNanos, attributes, whole);
+        return new RawLogLine(text, stream, timeNanos, attributes, whole, key);
     }
 }

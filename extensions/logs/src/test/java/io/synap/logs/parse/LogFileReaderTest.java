@@ -122,16 +122,19 @@ class LogFileReaderTest {
     }
 
     @Test
-    void oversizedEntryIsTruncatedAndCounted() throws IOException {
-        String start = "{\"message\":\"" + "x".repeat(100_000);
-        List<String> lines =
-                read("[" + start + "\",\"level\":\"warn\"}," + start + "\\\"]".repeat(500_000) + "\"}," + B + "]");
+    void longEntryIsShortenedAndThenReturnedWhole() throws IOException {
+        String start = "{\"message\":\"" + "€".repeat(70_000);
+        String longEntry = start + "\",\"level\":\"warn\"}";
+        String hugeEntry = start + "\\\"]😀".repeat(300_000) + "\"}";
 
-        assertThat(lines)
-                .hasSize(4)
-                .endsWith(B, "2 cut")
-                .allMatch(each -> each.length() <= LogLineReader.LINE_BYTES_MAX);
-        assertThat(lines.getFirst()).endsWith("x\",\"level\":\"warn\"}");
+        List<String> lines = read("[" + longEntry + "," + hugeEntry + "," + B + "]");
+
+        assertThat(lines.getFirst())
+                .hasSizeLessThan(LogLineReader.LINE_BYTES_MAX)
+                .endsWith("€\",\"level\":\"warn\"}");
+        assertThat(lines.get(1)).isEqualTo(longEntry);
+        assertThat(String.join("", lines.subList(3, lines.size() - 1))).isEqualTo(hugeEntry);
+        assertThat(lines).endsWith(B);
     }
 
     @Test

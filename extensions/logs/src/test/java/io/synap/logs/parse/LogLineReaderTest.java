@@ -58,14 +58,20 @@ class LogLineReaderTest {
         assertThat(lines(bytes.toByteArray())).containsExactly("ERROR ü \uFFFD");
     }
 
-    @Test
-    void oversizedLineIsTruncatedAndCounted() throws IOException {
-        LogLineReader reader =
-                new LogLineReader(new ByteArrayInputStream(("a" + "ü".repeat(5_000_000) + "\nnext\n").getBytes(UTF_8)));
-        List<String> lines = lines(reader);
-        assertThat(lines).hasSize(2).endsWith("next");
-        assertThat(lines.getFirst()).startsWith("aüü").hasSize(LogLineReader.LINE_BYTES_MAX / 2 + 1);
-        assertThat(reader.cutLines()).isEqualTo(1);
+    @ParameterizedTest
+    @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void longLineIsReturnedInPartsOfWholeCharacters(String charset) throws IOException {
+        String line = "a" + "ü€😀".repeat(500_000);
+        LogLineReader reader = new LogLineReader(
+                new ByteArrayInputStream(("\uFEFF" + line + "\nnext\n").getBytes(Charset.forName(charset))));
+        List<StringBuilder> lines = new ArrayList<>();
+
+        for (String part = reader.next(); part != null; part = reader.next()) {
+            assertThat(part).hasSizeLessThanOrEqualTo(LogLineReader.LINE_BYTES_MAX);
+            lines.add((reader.isRest() ? lines.removeLast() : new StringBuilder()).append(part));
+        }
+
+        assertThat(lines).map(StringBuilder::toString).containsExactly(line, "next");
     }
 
     @Test
@@ -82,7 +88,6 @@ class LogLineReaderTest {
         LogLineReader reader = new LogLineReader(new ByteArrayInputStream(text.getBytes(charset)));
 
         assertThat(lines(reader)).containsExactly("first", "second", "torn", "one\0zero");
-        assertThat(reader.cutLines()).isZero();
     }
 
     @Test

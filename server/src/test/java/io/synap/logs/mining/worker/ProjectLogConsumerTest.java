@@ -144,6 +144,54 @@ class ProjectLogConsumerTest {
     }
 
     @Test
+    void repeatedLinesAreSkippedByTheNextConsumerWhetherOrNotTheFirstHasCommitted() {
+        sendWithKeys(1, 3);
+        finish(consumer(MEMORY));
+        sendWithKeys(2, 4);
+        var _ = consumer(MEMORY).processNextPage();
+        sendWithKeys(1, 5);
+        finish(consumer(MEMORY));
+
+        assertThat(bodies()).containsExactly("order 1", "order 2", "order 3", "order 4", "order 5");
+        assertThat(rooms.checkpoint().lines()).isEqualTo(5);
+        assertThat(rooms.checkpoint().problems()).containsEntry("duplicate", 6L);
+        assertThat(rooms.checkpoint().patterns()).isEqualTo(rooms.patterns().count());
+    }
+
+    @Test
+    void deduplicationKeysAreBoundedInNumberAndAge() {
+        LogDeduplicationWindow window = new LogDeduplicationWindow();
+        MiningCheckpointStore store = new MiningCheckpointStore(rooms, _ -> {});
+        RawLineBatch batch = batchOf("app", List.of(RawLogLine.of("paid")));
+        int keysMax = LogDeduplicationWindow.SEGMENTS_MAX * LogDeduplicationWindow.SEGMENT_KEYS_MAX;
+        for (int key = 1; key <= keysMax + 1; key++) {
+            var _ = window.filter(batch, key, 0);
+        }
+        window.stageChanges(store);
+
+        assertThat(store.size()).isEqualTo(LogDeduplicationWindow.SEGMENTS_MAX);
+        assertThat(window.filter(batch, 1, 0).lines()).hasSize(1);
+        assertThat(window.filter(batch, keysMax - 262_143, Duration.ofHours(1).toMillis())
+                        .lines())
+                .isEmpty();
+        assertThat(window.filter(batch, keysMax, Duration.ofHours(2).toMillis()).lines())
+                .hasSize(1);
+        window.stageChanges(store);
+        assertThat(store.size()).isOne();
+    }
+
+    private static void sendWithKeys(int first, int last) {
+        List<RawLogLine> lines = IntStream.rangeClosed(first, last)
+                .mapToObj(key -> RawLogLine.of("order " + key).withDeduplicationKey(key))
+                .toList();
+        var _ = rooms.appendInput(List.of(batchOf("app", lines).toEvent()), false);
+    }
+
+    private static RawLineBatch batchOf(String source, List<RawLogLine> lines) {
+        return new RawLineBatch(source, ZoneOffset.UTC, "", false, false, Map.of(), lines, ProjectLogFormats.NONE);
+    }
+
+    @Test
     void patternsEvictedFromMemoryAreAlsoDeletedFromPersistedState() {
         Random random = new Random(1);
         for (int i = 0; i < 12; i++) {
@@ -320,15 +368,7 @@ class ProjectLogConsumerTest {
     }
 
     private void send(String source, List<String> lines) {
-        RawLineBatch batch = new RawLineBatch(
-                source,
-                ZoneOffset.UTC,
-                "",
-                false,
-                false,
-                Map.of(),
-                lines.stream().map(RawLogLine::of).toList(),
-                ProjectLogFormats.NONE);
+        RawLineBatch batch = batchOf(source, lines.stream().map(RawLogLine::of).toList());
         var _ = rooms.appendInput(List.of(batch.toEvent()), false);
     }
 

@@ -66,13 +66,24 @@ class CliFailuresTest {
     }
 
     @Test
-    void logsSendCommandResendsABatchAfterALostReplyAndWarnsOfDuplicates() {
+    void logsSendCommandSendsAllOfALongLine() {
+        String line = "x".repeat(300_000) + "Quixote";
+
+        assertThat(shell.run("logs send " + project, line + "\n")).endsWith("2 accepted\n");
+
+        Eventually.until(() -> shell.run("logs read " + project + " --raw -q", "")
+                .replace("\n", "")
+                .equals(line));
+    }
+
+    @Test
+    void logsSendCommandResendsABatchAfterALostReplyAndTheServerStoresItOnce() {
         assertThat(shell.run("logs send " + project, linesWithLostReply()))
-                .contains("(duplicates are possible): 1")
+                .contains("lines resent: 1")
                 .endsWith("2 accepted, 1 resent\n");
 
         Eventually.until(
-                () -> shell.run("logs read " + project + " --raw -q", "").equals("one\none\ntwo\n"));
+                () -> shell.run("logs read " + project + " --raw -q", "").equals("one\ntwo\n"));
     }
 
     @Test

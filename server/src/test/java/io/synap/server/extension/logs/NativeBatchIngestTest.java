@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
@@ -67,20 +66,15 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void responseCountsRejectedAndTruncatedLines() {
-        String tooLong = "x".repeat(1 << 20);
-
-        JsonNode array = server.post(logs + "?source=shop", "[\"a\", 7, \"" + tooLong + "\"]", JSON)
+    void responseCountsRejectedAndBrokenOffLines() {
+        JsonNode array =
+                server.post(logs + "?source=shop", "[\"a\", 7, \"b\"]", JSON).ok();
+        JsonNode export = server.post(logs + "?source=shop", "[{\"msg\":\"c\"},{\"msg\":\"d", CURL)
                 .ok();
-        JsonNode text = server.post(logs, tooLong + "\nb").ok();
 
-        assertThat(at(array, "/accepted /rejected /cut /errors/0/index")).containsExactly("2", "1", "1", "1");
-        assertThat(at(text, "/accepted /rejected /cut")).containsExactly("2", "0", "1");
-        assertThat(bodies(project, 4))
-                .map(String::length)
-                .containsExactly(1, LogLineReader.LINE_BYTES_MAX, LogLineReader.LINE_BYTES_MAX, 1);
-        Eventually.until(
-                () -> server.store().rooms(project).readSourceProgress().containsKey("shop"));
+        assertThat(at(array, "/accepted /rejected /cut /errors/0/index")).containsExactly("2", "1", "0", "1");
+        assertThat(at(export, "/accepted /rejected /cut")).containsExactly("2", "0", "1");
+        Eventually.until(() -> server.store().rooms(project).checkpoint().lines() == 4);
         assertThat(server.store().rooms(project).readSourceProgress())
                 .extractingByKey("shop")
                 .satisfies(shop -> assertThat(shop.problems())

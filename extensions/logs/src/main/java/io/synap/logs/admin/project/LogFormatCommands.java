@@ -132,12 +132,12 @@ public final class LogFormatCommands {
                 : storedFormats(request);
         LogFileReader reader = new LogFileReader(new ByteArrayInputStream(sample.getBytes(UTF_8)));
         List<RawLogLine> lines = new ArrayList<>();
-        String line = reader.next();
+        RawLogLine line = reader.nextLine();
         for (int chars = 0;
                 line != null && lines.size() < LogLineBatcher.LINES_MAX && chars < SAMPLE_CHARS_MAX;
-                line = reader.next()) {
-            lines.add(RawLogLine.of(line));
-            chars += line.length();
+                line = reader.nextLine()) {
+            lines.add(line);
+            chars += line.text().length();
         }
         ZoneId zone = ZoneId.of(metadata.project(request.project()).timeZone());
         List<ParsedLogEntry> entries =

@@ -131,7 +131,7 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
 
     private byte[] content() {
         return Arrays.copyOfRange(
-                bytes, contentStart(), Math.min(position(), contentStart() + IngestTextDecoder.BYTES_MAX));
+                bytes, contentStart(), contentStart() + IngestTextDecoder.checkLength(position() - contentStart()));
     }
 
     private int contentStart() {

@@ -29,7 +29,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     /** Heap bytes reserved per response character: the buffer grows by doubling and is copied twice. */
     private static final int RESPONSE_HEAP_FACTOR = 4;
 
-    private record Action(String name, String index) {}
+    /** @param id the document's {@code _id}; empty if it has none */
+    private record Action(String name, String index, String id) {}
 
     @Override
     public String name() {
@@ -63,7 +64,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
                             ? parseAction(body, documentStart, index) == null
                             : !action.name().equals("delete"));
             // Adds the line. The result is the reason for its rejection, or null.
-            String error = ingestBatch.read(() -> toLogLine(action, body, hasDocument ? documentStart : -1));
+            String error = ingestBatch.read(
+                    () -> identified(toLogLine(action, body, hasDocument ? documentStart : -1), action, ingestBatch));
             String item = "{\"" + (action == null ? "index" : action.name()) + "\":" + itemResult(error) + "}";
             ingestBatch.reserveHeap((long) RESPONSE_HEAP_FACTOR * item.length());
             items.append(items.isEmpty() ? "" : ",").append(item);
@@ -72,6 +74,19 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         boolean errors = ingestBatch.commit().rejected() > 0;
         items.insert(0, "{\"took\":0,\"errors\":" + errors + ",\"items\":[").append("]}");
         return reply(200, items.toString().getBytes(UTF_8));
+    }
+
+    /**
+     * Gives a document with an id its deduplication key. The action {@code index} replaces a document, which a log
+     * cannot, so another document with the same id is stored too.
+     */
+    private static RawLogLine identified(RawLogLine line, @Nullable Action action, LogIngestBatch ingestBatch) {
+        if (action == null || action.id().isEmpty()) {
+            return line;
+        }
+        String document = action.name().equals("create") ? "" : line.text();
+        return line.withDeduplicationKey(ingestBatch.deduplicationKey(
+                action.index().length() + " " + action.id().length() + " " + action.index() + action.id() + document));
     }
 
     /** Skips empty lines. */
@@ -89,7 +104,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
                 return null;
             }
             LazyJsonValue index = action.findNonNullMember("_index");
-            return new Action(action.name(), index == null ? defaultIndex : index.text());
+            LazyJsonValue id = action.findNonNullMember("_id");
+            return new Action(action.name(), index == null ? defaultIndex : index.text(), id == null ? "" : id.text());
         } catch (SynapException e) {
             return null;
         }

@@ -3,7 +3,6 @@ package io.synap.logs.ingest.shipper;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -12,17 +11,26 @@ import java.util.Map;
 
 /** Text decoding helpers shared by all ingest protocols. Stateless. */
 public final class IngestTextDecoder {
-    /**
-     * The most bytes decoded per text. Even if every character is a six-byte JSON escape, the result exceeds the line
-     * limit, so the ingester truncates it and counts the truncation.
-     */
-    public static final int BYTES_MAX = 6 * (LogLineReader.LINE_BYTES_MAX + 4);
+    /** The size limit of one text as it is sent. It bounds the heap that decoding needs. */
+    public static final int BYTES_MAX = 1 << 20;
 
     private IngestTextDecoder() {}
 
-    /** Bytes that are not UTF-8 become the replacement character. */
+    /**
+     * Bytes that are not UTF-8 become the replacement character.
+     *
+     * @throws SynapException MALFORMED if the text exceeds {@link #BYTES_MAX}
+     */
     static String decode(byte[] bytes, int from, int to) {
-        return new String(bytes, from, Math.min(to - from, BYTES_MAX), UTF_8);
+        return new String(bytes, from, checkLength(to - from), UTF_8);
+    }
+
+    /** Returns the length of a text, or throws MALFORMED if it exceeds {@link #BYTES_MAX}. */
+    static int checkLength(int length) {
+        if (length > BYTES_MAX) {
+            throw malformed("a text has more than " + BYTES_MAX + " bytes; split it, or upload the log as a file");
+        }
+        return length;
     }
 
     /**

@@ -181,9 +181,18 @@ public final class LazyJsonValue {
         return new LazyJsonValue(bytes, colon + 1, end, key.text());
     }
 
-    /** The content of a string, or any other value as JSON on one line; at most {@link IngestTextDecoder#BYTES_MAX} bytes of it. */
+    /** The content of a string, or any other value as JSON on one line. Throws if it exceeds {@link IngestTextDecoder#BYTES_MAX}. */
     public String text() {
-        return isString() ? unescape(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : toCompactJson();
+        var _ = IngestTextDecoder.checkLength(isString() ? length() - 2 : length());
+        return startOfText();
+    }
+
+    /** Like {@link #text}, but a longer value is truncated. */
+    public String startOfText() {
+        return isString()
+                ? unescape(IngestTextDecoder.decode(
+                        bytes, from + 1, Math.min(to - 1, from + 1 + IngestTextDecoder.BYTES_MAX)))
+                : toCompactJson();
     }
 
     /** Parses a number or a numeric string. */

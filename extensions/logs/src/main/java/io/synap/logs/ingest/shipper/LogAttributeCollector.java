@@ -1,18 +1,13 @@
 package io.synap.logs.ingest.shipper;
 
-import io.synap.extension.text.TextTruncation;
-import io.synap.logs.ingest.LogIngester;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Collects the attributes of a line. Its limits are above the ingester's, so that the ingester truncates the attributes
- * and counts the truncation. Confined to one thread.
- */
+/** Collects the attributes of a line. Confined to one thread. */
 public final class LogAttributeCollector {
-    private static final int TEXT_CHARS_MAX = LogIngester.ATTRIBUTE_CHARS_MAX + 1;
-    private static final int CHARS_MAX = 4 * TEXT_CHARS_MAX;
+    private static final int ATTRIBUTES_MAX = 512;
+    private static final int CHARS_MAX = 2 * IngestTextDecoder.BYTES_MAX;
 
     /** The multiplier of Fibonacci hashing: 2^64 divided by the golden ratio. */
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
@@ -20,12 +15,15 @@ public final class LogAttributeCollector {
     private final Map<String, String> attributes = new LinkedHashMap<>();
     private int chars;
 
-    /** Adds an attribute. The first value for a name wins, and empty values are ignored. */
+    /** Adds an attribute, or throws MALFORMED beyond the limits. The first value for a name wins, and empty values are ignored. */
     void put(String name, String value) {
-        if (!value.isEmpty() && attributes.size() <= LogIngester.ATTRIBUTES_MAX && chars < CHARS_MAX) {
-            String key = TextTruncation.truncate(name, TEXT_CHARS_MAX);
-            String truncatedValue = TextTruncation.truncate(value, TEXT_CHARS_MAX);
-            chars += attributes.putIfAbsent(key, truncatedValue) == null ? key.length() + truncatedValue.length() : 0;
+        if (value.isEmpty() || attributes.putIfAbsent(name, value) != null) {
+            return;
+        }
+        chars += name.length() + value.length();
+        if (attributes.size() > ATTRIBUTES_MAX || chars > CHARS_MAX) {
+            throw IngestTextDecoder.malformed("there are more than " + ATTRIBUTES_MAX
+                    + " attributes, or they have more than " + CHARS_MAX + " characters");
         }
     }
 

@@ -103,7 +103,22 @@ public final class LogIngestBatch {
         }
     }
 
-    /** Counts lines that were truncated before they were added. */
+    /** See {@link LogIngester#deduplicateByContent}. */
+    void deduplicateByContent(byte[] body) {
+        ingester.deduplicateByContent(body);
+    }
+
+    /** See {@link LogIngester#deduplicateById}. */
+    void deduplicateById(String id) {
+        ingester.deduplicateById(id);
+    }
+
+    /** See {@link LogIngester#deduplicationKey}. */
+    long deduplicationKey(String identity) {
+        return ingester.deduplicationKey(identity);
+    }
+
+    /** Counts entries that break off at the end of an export. */
     void countTruncated(long lines) {
         ingester.countProblem(IngestProblem.CUT, lines);
     }

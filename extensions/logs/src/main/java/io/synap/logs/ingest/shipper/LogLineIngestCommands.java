@@ -65,6 +65,10 @@ public final class LogLineIngestCommands {
         }
         try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
             LogIngestBatch ingestBatch = openBatch(request, request.project(), "websocket", heap);
+            String batchId = request.text(LogIngestDescriptors.BATCH_ID, "");
+            if (!batchId.isEmpty()) {
+                ingestBatch.deduplicateById(batchId + lines);
+            }
             SynapLogBatchDecoder.read(lines, ingestBatch);
             return ExtensionReply.of(ingestBatch.commit());
         }

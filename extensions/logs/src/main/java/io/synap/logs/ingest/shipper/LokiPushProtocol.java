@@ -48,6 +48,7 @@ final class LokiPushProtocol implements IngestProtocol {
     public ExtensionReply.Bytes receive(
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
+        ingestBatch.deduplicateByContent(body);
         if (isJson(IngestTextDecoder.contentType(request), body)) {
             readJson(LazyJsonValue.parseSingleObject(body, 0, body.length), ingestBatch);
         } else {

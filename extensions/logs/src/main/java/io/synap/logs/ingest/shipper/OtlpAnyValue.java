@@ -3,7 +3,6 @@ package io.synap.logs.ingest.shipper;
 import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import io.synap.logs.parse.LogLineReader;
 
 /** Converts an OpenTelemetry AnyValue to text. Arrays and maps become JSON. Stateless. */
 public final class OtlpAnyValue {
@@ -11,7 +10,7 @@ public final class OtlpAnyValue {
 
     private OtlpAnyValue() {}
 
-    /** Returns the value as text; empty if it is unset. Output stops shortly after the line length limit. */
+    /** Returns the value as text; empty if it is unset. */
     static String text(ProtobufFieldReader value) {
         while (value.next()) {
             if (value.is(1, "stringValue")) {
@@ -66,9 +65,7 @@ public final class OtlpAnyValue {
             throw malformed("a value is nested more than " + DEPTH_MAX + " times");
         }
         json.append(isMap ? '{' : '[');
-        for (String comma = "";
-                json.length() <= LogLineReader.LINE_BYTES_MAX && values.find(1, "values");
-                comma = ",") {
+        for (String comma = ""; values.find(1, "values"); comma = ",") {
             json.append(comma);
             ProtobufFieldReader element = values.message();
             if (isMap) {
@@ -84,6 +81,7 @@ public final class OtlpAnyValue {
                 }
             }
             json.append(isWritten ? "" : "null");
+            var _ = IngestTextDecoder.checkLength(json.length());
         }
         json.append(isMap ? '}' : ']');
     }

@@ -69,17 +69,16 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     @Override
     public ExtensionReply.Bytes receive(
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
-        ProtobufFieldReader export = exportRequestReader(request, payload.bytes());
+        byte[] body = payload.bytes();
+        ingestBatch.deduplicateByContent(body);
+        ProtobufFieldReader export = exportRequestReader(request, body);
         while (export.find(1, "resourceLogs")) {
             ingestBatch.readGroup(() -> ingestResourceLogs(export.message(), ingestBatch));
         }
         LogIngestBatch.Receipt receipt = ingestBatch.commit();
         String message = receipt.rejected() > 0
                 ? receipt.explanation()
-                : receipt.cut() > 0
-                        ? Plural.of(receipt.cut(), "record was too large and was", "records were too large and were")
-                                + " truncated"
-                        : "";
+                : receipt.cut() > 0 ? Plural.of(receipt.cut(), "record has", "records have") + " too many labels" : "";
         return exportResponse(request, "rejectedLogRecords", receipt.rejected(), message);
     }
 

@@ -61,16 +61,15 @@ final class SynapLogBatchDecoder {
     private static void readNdjson(InputStream in, LogIngestBatch ingestBatch) throws IOException {
         LogLineReader lines = new LogLineReader(in);
         for (String line = lines.next(); line != null; line = lines.next()) {
-            ingestBatch.add(RawLogLine.of(line));
+            ingestBatch.add(RawLogLine.of(line).asRestIf(lines.isRest()));
         }
-        ingestBatch.countTruncated(lines.cutLines());
     }
 
     /** Reads the body like an uploaded file: as plain lines, or as a JSON or CSV export. */
     private static void readFile(InputStream in, LogIngestBatch ingestBatch) throws IOException {
         LogFileReader lines = new LogFileReader(in);
-        for (String line = lines.next(); line != null; line = lines.next()) {
-            ingestBatch.add(RawLogLine.of(line));
+        for (RawLogLine line = lines.nextLine(); line != null; line = lines.nextLine()) {
+            ingestBatch.add(line);
         }
         ingestBatch.countTruncated(lines.cutLines());
     }
@@ -163,7 +162,7 @@ final class SynapLogBatchDecoder {
 
     private static void add(LazyJsonValue value, LogIngestBatch ingestBatch) {
         if (value.isString() || value.isObject()) {
-            ingestBatch.add(line(value.text(), value.isObject()));
+            ingestBatch.read(() -> line(value.text(), value.isObject()));
         } else {
             ingestBatch.reject(WRONG_TYPE);
         }

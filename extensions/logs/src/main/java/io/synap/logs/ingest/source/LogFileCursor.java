@@ -1,5 +1,6 @@
 package io.synap.logs.ingest.source;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.synap.logs.parse.EncodedText;
 import io.synap.logs.parse.ExportSplitter;
 import io.synap.logs.parse.LogLineReader;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the offset of the first unread byte
  * @param head the checksum of the first {@link #CHECKSUM_WINDOW_BYTES} read
  * @param tail the checksum of the last {@link #CHECKSUM_WINDOW_BYTES} read
- * @param skipping whether the offset is inside an overlong line whose remainder is discarded
+ * @param insideLine whether the offset is inside a long line, whose remainder is read as further parts
  * @param encoding the charset name; empty if nothing has been read
  * @param export the saved {@link ExportSplitter} state; null for a line-oriented log
  */
@@ -28,11 +29,11 @@ record LogFileCursor(
         long offset,
         long head,
         long tail,
-        boolean skipping,
+        @JsonProperty("skipping") boolean insideLine,
         String encoding,
         @Nullable String export) {
     static final LogFileCursor START = new LogFileCursor(
-            /* offset= */ 0, /* head= */ 0, /* tail= */ 0, /* skipping= */ false, "", /* export= */ null);
+            /* offset= */ 0, /* head= */ 0, /* tail= */ 0, /* insideLine= */ false, "", /* export= */ null);
     static final int CHECKSUM_WINDOW_BYTES = 512;
 
     /** The most lines per commit. */
@@ -42,7 +43,11 @@ record LogFileCursor(
     static final int EXPORT_CHARS_MAX = 8 << 20;
 
     interface LineConsumer {
-        void accept(String text, boolean isTruncated);
+        /**
+         * @param isRest whether the text continues the line before it
+         * @param isTruncated whether the entry breaks off at the end of an export
+         */
+        void accept(String text, boolean isRest, boolean isTruncated);
     }
 
     /** The offset at which the next chunk must start to include the bytes that {@link #tail} covers. */
@@ -89,7 +94,7 @@ record LogFileCursor(
         // unit.
         int limit = chunk.limit() - (int) ((chunkOffset + chunk.limit()) % lineFeed.length);
         int position = (int) (offset - chunkOffset);
-        boolean isSkipping = skipping;
+        boolean isInsideLine = insideLine;
         for (int lines = 0; lines < LINES_MAX && position < limit; lines++) {
             // Skip NUL bytes. A writer that keeps its file offset after the file is truncated leaves a sparse hole,
             // which reads as zeros.
@@ -100,6 +105,7 @@ record LogFileCursor(
             int end = position;
             int zeros = 0;
             while (end < limit
+                    && end - position <= LogLineReader.LINE_BYTES_MAX + zeros
                     && zeros < LogLineReader.HOLE_BYTES
                     && (bytes[end] != lineFeed[0]
                             || bytes[end + lineFeed.length - 1] != lineFeed[lineFeed.length - 1])) {
@@ -107,21 +113,19 @@ record LogFileCursor(
                 end += lineFeed.length;
             }
             end -= zeros == LogLineReader.HOLE_BYTES ? zeros : 0;
-            boolean isTruncated = end - position > LogLineReader.LINE_BYTES_MAX;
-            // Leave an unterminated line for the next read, unless it is overlong or the log has ended.
-            if (end == limit && (position == limit || !(isTruncated || isSkipping || isFinal))) {
+            boolean isLong = end - position > LogLineReader.LINE_BYTES_MAX;
+            // Leave an unterminated line for the next read, unless it fills a part or the log has ended.
+            if (end == limit && (position == limit || !(isLong || isFinal))) {
                 break;
             }
-            if (!isSkipping) {
-                consumer.accept(
-                        LogLineReader.text(
-                                bytes, position, Math.min(end - position, LogLineReader.LINE_BYTES_MAX), charset),
-                        isTruncated);
-            }
-            isSkipping = end == limit && (isTruncated || isSkipping);
-            position = Math.min(limit, end + lineFeed.length);
+            end = isLong
+                    ? LogLineReader.lastCharacterBoundary(bytes, position + LogLineReader.LINE_BYTES_MAX, charset)
+                    : end;
+            consumer.accept(LogLineReader.text(bytes, position, end - position, charset), isInsideLine, false);
+            isInsideLine = isLong;
+            position = isLong ? end : Math.min(limit, end + lineFeed.length);
         }
-        return movedTo(position, chunk, chunkOffset, isSkipping, charset, null);
+        return movedTo(position, chunk, chunkOffset, isInsideLine, charset, null);
     }
 
     /**
@@ -131,7 +135,7 @@ record LogFileCursor(
     private boolean needsFormatDetection(byte[] bytes, long chunkOffset) {
         // The last two bytes are excluded, because they can be the first line's own line feed (two bytes in UTF-16).
         return chunkOffset == 0
-                && !skipping
+                && !insideLine
                 && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
     }
 
@@ -143,7 +147,9 @@ record LogFileCursor(
             ExportSplitter splitter, ByteBuffer chunk, long chunkOffset, Charset charset, LineConsumer consumer) {
         int position = splitter.offset();
         String splitterState = export;
-        for (int entries = 0, chars = 0; entries < LINES_MAX && chars < EXPORT_CHARS_MAX; entries++) {
+        for (int entries = 0, chars = 0;
+                splitter.hasPendingRest() || (entries < LINES_MAX && chars < EXPORT_CHARS_MAX);
+                entries++) {
             String entry = splitter.next();
             // Advance after each entry, and also across an overlong stretch without one, so that the cursor cannot
             // stall.
@@ -154,10 +160,10 @@ record LogFileCursor(
             if (entry == null) {
                 break;
             }
-            consumer.accept(entry, splitter.isTruncated());
+            consumer.accept(entry, splitter.isRest(), splitter.isTruncated());
             chars += entry.length();
         }
-        return movedTo(position, chunk, chunkOffset, /* isSkipping= */ false, charset, splitterState);
+        return movedTo(position, chunk, chunkOffset, /* isInsideLine= */ false, charset, splitterState);
     }
 
     /** Returns a cursor at this index of the chunk, with updated checksums. */
@@ -165,7 +171,7 @@ record LogFileCursor(
             int position,
             ByteBuffer chunk,
             long chunkOffset,
-            boolean isSkipping,
+            boolean isInsideLine,
             Charset charset,
             @Nullable String splitterState) {
         return chunkOffset + position == offset
@@ -174,7 +180,7 @@ record LogFileCursor(
                         chunkOffset + position,
                         chunkOffset == 0 ? checksum(chunk, 0, Math.min(position, CHECKSUM_WINDOW_BYTES)) : head,
                         checksum(chunk, Math.max(0, position - CHECKSUM_WINDOW_BYTES), position),
-                        isSkipping,
+                        isInsideLine,
                         charset.name(),
                         splitterState);
     }
@@ -189,7 +195,7 @@ record LogFileCursor(
     static LogFileCursor afterLastCompleteLine(ByteBuffer headBytes, ByteBuffer tailBytes, long chunkOffset) {
         Charset charset = LogLineReader.charsetOf(headBytes.array(), headBytes.limit());
         // A chunk from the middle of the log can start inside a line. Use its first bytes as the tail checksum, and
-        // skip to the next line feed.
+        // treat it as the rest of a line.
         int first = chunkOffset == 0 ? 0 : CHECKSUM_WINDOW_BYTES;
         LogFileCursor cursor = chunkOffset == 0
                 ? START
@@ -197,13 +203,13 @@ record LogFileCursor(
                         chunkOffset + first,
                         checksum(headBytes, 0, CHECKSUM_WINDOW_BYTES),
                         checksum(tailBytes, 0, first),
-                        /* skipping= */ true,
+                        /* insideLine= */ true,
                         charset.name(),
                         null);
         // Discard lines until the cursor stops advancing.
         for (LogFileCursor previous = null; !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.consumeLines(tailBytes, chunkOffset, /* isFinal= */ false, (text, isTruncated) -> {});
+            cursor = cursor.consumeLines(tailBytes, chunkOffset, /* isFinal= */ false, (_, _, _) -> {});
         }
         ExportSplitter splitter = chunkOffset == 0
                 ? null
@@ -215,7 +221,7 @@ record LogFileCursor(
                         cursor.offset,
                         cursor.head,
                         cursor.tail,
-                        /* skipping= */ false,
+                        /* insideLine= */ false,
                         cursor.encoding,
                         splitter.save());
     }

@@ -441,9 +441,10 @@ final class LogFileTailer implements LogSourceReader {
             }
             Map<String, String> attributes = finder.hasGlob() ? Map.of("log.file.name", tailed.name) : Map.of();
             tailed.cursor = before.consumeLines(
-                    chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
+                    chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isRest, isTruncated) -> {
                         lines.add(new RawLogLine(
-                                text, finder.hasGlob() ? tailed.name : "", 0, attributes, /* whole= */ false));
+                                        text, finder.hasGlob() ? tailed.name : "", 0, attributes, /* whole= */ false)
+                                .asRestIf(isRest));
                         lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                         chars[0] += text.length();
                     });

@@ -191,11 +191,11 @@ final class LogUrlPoller implements LogSourceReader {
         Position stored = previous;
         for (LogFileCursor cursor = start; ; ) {
             LogSourceSink.Batch lines = sink.newBatch();
-            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, isFinal, (text, isTruncated) -> {
+            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, isFinal, (text, isRest, isTruncated) -> {
                 if (!text.isEmpty() && duplicatesToSkip[0]-- <= 0) {
                     addRecentHash(recent, text);
                     if (linesToAdd[0]-- > 0) {
-                        lines.add(RawLogLine.of(text));
+                        lines.add(RawLogLine.of(text).asRestIf(isRest));
                         lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                     }
                 }
@@ -229,7 +229,7 @@ final class LogUrlPoller implements LogSourceReader {
      */
     private static List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
-        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, isFinal, (text, _) -> {
+        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, isFinal, (text, _, _) -> {
             if (!text.isEmpty()) {
                 hashes.add(text.hashCode());
             }
@@ -257,7 +257,7 @@ final class LogUrlPoller implements LogSourceReader {
         for (LogFileCursor cursor = LogFileCursor.START, previous = null;
                 !recent.isEmpty() && !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.consumeLines(chunk, 0, isFinal, (text, isTruncated) -> {
+            cursor = cursor.consumeLines(chunk, 0, isFinal, (text, _, _) -> {
                 if (!text.isEmpty() && overlap[0] < recent.size()) {
                     scannedLines[0]++;
                     addRecentHash(window, text);

@@ -4,12 +4,13 @@ import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Splits a stream of bytes into messages. Confined to one thread. */
+/** Splits a stream of bytes into messages, and long text messages into parts. Confined to one thread. */
 final class MessageFramer {
     /** The framing mode. */
     enum Framing {
@@ -32,14 +33,15 @@ final class MessageFramer {
     interface Receiver {
         /**
          * @param bytes valid during the call
+         * @param isRest whether the bytes continue the message before them
          * @param isTruncated whether the rest of the message is lost
          */
-        void onMessage(byte[] bytes, int length, boolean isTruncated);
+        void onMessage(byte[] bytes, int length, boolean isRest, boolean isTruncated);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageFramer.class);
     private static final int READ_BYTES = 8 << 10;
-    /** A longer message draws on the shared byte budget, and is truncated if that is exhausted. */
+    /** A longer message draws on the shared byte budget, and has smaller parts if that is exhausted. */
     static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private static final int COUNT_DIGITS_MAX = 9;
@@ -47,6 +49,7 @@ final class MessageFramer {
 
     private final InputStream in;
     private final Framing framing;
+    private final Receiver receiver;
     private final Semaphore sharedByteBudget;
     private final byte[] buffer = new byte[READ_BYTES];
     private final byte[] initialBuffer = new byte[INITIAL_BUFFER_BYTES];
@@ -54,9 +57,11 @@ final class MessageFramer {
     private int limit;
     private byte[] message = initialBuffer;
     private int length;
+    private boolean isRest;
     private boolean isTruncated;
 
-    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget heapBudget) {
+    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
+        this.receiver = receiver;
         this.in = in;
         this.framing = framing;
         this.sharedByteBudget = heapBudget.partialMessageBytes;
@@ -64,11 +69,11 @@ final class MessageFramer {
 
     /** Reads the stream to its end. An unterminated last message is delivered too. */
     static void read(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
-        MessageFramer framer = new MessageFramer(in, framing, heapBudget);
+        MessageFramer framer = new MessageFramer(in, framing, heapBudget, receiver);
         while (framer.peek() >= 0) {
             try {
                 framer.readMessage();
-                receiver.onMessage(framer.message, framer.length, framer.isTruncated);
+                receiver.onMessage(framer.message, framer.length, framer.isRest, framer.isTruncated);
             } finally {
                 framer.reset();
             }
@@ -128,11 +133,28 @@ final class MessageFramer {
                 && sharedByteBudget.tryAcquire(newCapacity - message.length)) {
             message = Arrays.copyOf(message, newCapacity);
         }
-        int copied = Math.min(count, message.length - length);
-        System.arraycopy(buffer, position, message, length, copied);
-        isTruncated |= copied < count;
-        length += copied;
-        position += count;
+        for (int end = position + count; position < end; ) {
+            if (length == message.length && framing == Framing.GELF) {
+                // A part of a JSON document cannot be decoded.
+                isTruncated = true;
+                position = end;
+                return;
+            } else if (length == message.length) {
+                deliverFullPart();
+            }
+            int copied = Math.min(end - position, message.length - length);
+            System.arraycopy(buffer, position, message, length, copied);
+            length += copied;
+            position += copied;
+        }
+    }
+
+    private void deliverFullPart() {
+        int end = LogLineReader.lastCharacterBoundary(message, length, StandardCharsets.UTF_8);
+        receiver.onMessage(message, end, isRest, /* isTruncated= */ false);
+        length -= end;
+        System.arraycopy(message, end, message, 0, length);
+        isRest = true;
     }
 
     private void reset() {
@@ -141,6 +163,7 @@ final class MessageFramer {
             message = initialBuffer;
         }
         length = 0;
+        isRest = false;
         isTruncated = false;
     }
 

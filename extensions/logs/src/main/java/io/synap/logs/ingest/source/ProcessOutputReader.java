@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.IngestProblem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -107,14 +106,14 @@ final class ProcessOutputReader implements LogSourceReader {
                 .daemon()
                 .name("synap-source-" + stream)
                 .start(() -> MessageFramer.read(
-                        pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isTruncated) -> {
-                            lineBuffer.count(IngestProblem.CUT, isTruncated ? 1 : 0);
+                        pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isRest, _) -> {
                             lineBuffer.put(new RawLogLine(
-                                    LogLineReader.text(bytes, 0, length, UTF_8),
-                                    stream,
-                                    0,
-                                    attributes,
-                                    /* whole= */ false));
+                                            LogLineReader.text(bytes, 0, length, UTF_8),
+                                            stream,
+                                            0,
+                                            attributes,
+                                            /* whole= */ false)
+                                    .asRestIf(isRest));
                         }));
     }
 

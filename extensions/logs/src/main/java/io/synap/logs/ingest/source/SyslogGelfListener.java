@@ -60,13 +60,18 @@ final class SyslogGelfListener implements LogSourceReader {
     }
 
     private void onConnection(InputStream in) {
+        // Only the first part of a long message has the header that names its stream.
+        RawLogLine[] firstPart = {RawLogLine.of("")};
         MessageFramer.read(
                 in,
                 isGelf ? MessageFramer.Framing.GELF : MessageFramer.Framing.SYSLOG,
                 heapBudget,
-                (bytes, length, isTruncated) -> {
+                (bytes, length, isRest, isTruncated) -> {
                     lineBuffer.count(IngestProblem.CUT, isTruncated && !isGelf ? 1 : 0);
-                    bufferTcpMessage(bytes, length);
+                    bufferTcpMessage(bytes, length, line -> {
+                        firstPart[0] = isRest ? firstPart[0] : line.withText("");
+                        lineBuffer.put(isRest ? firstPart[0].rest(line.text()) : line);
+                    });
                 });
     }
 
@@ -74,7 +79,7 @@ final class SyslogGelfListener implements LogSourceReader {
      * Buffers a message. A connection holds its message while blocked on the buffer, so decompressed bytes are charged
      * to the partial-message budget.
      */
-    private void bufferTcpMessage(byte[] bytes, int length) {
+    private void bufferTcpMessage(byte[] bytes, int length, Consumer<RawLogLine> consumer) {
         int[] acquired = {0};
         LongConsumer reserveHeap = size -> {
             int sharedBytes = (int) Math.max(0, size - MessageFramer.INITIAL_BUFFER_BYTES);
@@ -84,7 +89,7 @@ final class SyslogGelfListener implements LogSourceReader {
             acquired[0] += sharedBytes;
         };
         try {
-            decode(bytes, length, () -> GelfDecoder.decode(Arrays.copyOf(bytes, length), reserveHeap), lineBuffer::put);
+            decode(bytes, length, () -> GelfDecoder.decode(Arrays.copyOf(bytes, length), reserveHeap), consumer);
         } finally {
             heapBudget.partialMessageBytes.release(acquired[0]);
         }

@@ -121,7 +121,7 @@ final class LogFileUpload {
             ingester.add(line);
             ingester.countProblem(IngestProblem.CUT, lines.cutLines() - truncatedLines);
             truncatedLines = lines.cutLines();
-            addedLines++;
+            addedLines += line.isRest() ? 0 : 1;
             if (ingester.pendingBatches() > batches
                     && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
                 ingester.awaitBacklogCapacity(CAPACITY_WAIT);

@@ -96,7 +96,7 @@ public final class UploadedFileWarnings {
         }
         long truncated = progress.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
         if (truncated > 0) {
-            warnings.add("Lines that are cut, because they exceed 64 KiB or break off: " + truncated + ".");
+            warnings.add("Lines that are incomplete: " + truncated + ".");
         }
         long failed = progress.problems().getOrDefault(IngestProblem.FAILED.text(), 0L);
         if (failed > 0) {

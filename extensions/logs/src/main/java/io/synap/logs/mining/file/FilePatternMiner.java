@@ -4,7 +4,6 @@ import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogFormats;
 import io.synap.logs.parse.LogLineBatcher;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
@@ -22,7 +21,7 @@ public final class FilePatternMiner {
      * The totals.
      *
      * @param patterns including the evicted ones
-     * @param cutLines longer than {@link LogLineReader#LINE_BYTES_MAX}
+     * @param cutLines the entries that break off at the end of an export
      * @param isExport whether the lines are the entries of a JSON or CSV export
      */
     public record Summary(long lines, long patterns, long evictedPatterns, long cutLines, boolean isExport) {}
@@ -73,9 +72,9 @@ public final class FilePatternMiner {
         LogLineBatcher batcher = new LogLineBatcher(LogFormats.NONE, lines::addAll);
         long chars = 0;
         int linesMin = FIRST_BATCH_LINES;
-        for (String line = reader.next(); line != null; line = reader.next()) {
-            batcher.add(RawLogLine.of(line));
-            chars += line.length();
+        for (RawLogLine line = reader.nextLine(); line != null; line = reader.nextLine()) {
+            batcher.add(line);
+            chars += line.text().length();
             if (lines.size() >= linesMin || chars > FIRST_BATCH_CHARS) {
                 mineBatch(lines);
                 lines.clear();

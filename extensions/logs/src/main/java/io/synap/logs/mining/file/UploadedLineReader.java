@@ -62,6 +62,7 @@ public final class UploadedLineReader {
         if (line != null) {
             dateOrder.add(line);
             byte[] bytes = line.getBytes(UTF_8);
+            out.writeBoolean(file.isRest());
             out.writeInt(bytes.length);
             out.write(bytes);
             linesAhead++;
@@ -71,8 +72,11 @@ public final class UploadedLineReader {
     /** Returns the next line, or null at the end. */
     public @Nullable RawLogLine next() throws IOException {
         if (linesAhead > 0) {
+            boolean isRest = ahead.readBoolean();
             String text = new String(ahead.readNBytes(ahead.readInt()), UTF_8);
-            RawLogLine line = isFirstLine ? dateOrder.firstLine(text) : RawLogLine.of(text);
+            RawLogLine line = isFirstLine
+                    ? dateOrder.firstLine(text)
+                    : RawLogLine.of(text).asRestIf(isRest);
             isFirstLine = false;
             if (--linesAhead == 0) {
                 ahead.close();
@@ -84,7 +88,6 @@ public final class UploadedLineReader {
         } else if (failure instanceof SynapException e) {
             throw e;
         }
-        String text = hasEnded ? null : file.next();
-        return text == null ? null : RawLogLine.of(text);
+        return hasEnded ? null : file.nextLine();
     }
 }

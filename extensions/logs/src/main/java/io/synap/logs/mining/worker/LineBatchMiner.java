@@ -58,7 +58,7 @@ final class LineBatchMiner {
                 from = next;
             }
         }
-        counts.lines = lines.size();
+        counts.lines = lines.stream().filter(line -> !line.isRest()).count();
     }
 
     private void mine(List<RawLogLine> lines) {
@@ -79,7 +79,7 @@ final class LineBatchMiner {
         int first = 0;
         for (ParsedLogEntry entry : entries) {
             LokiStreamLabels labels = LokiStreamLabels.of(lines.get(first), entry);
-            first += entry.lines();
+            first += entry.lines() + (lines.get(first).isRest() ? 1 : 0);
             if (entry.continuation()) {
                 records.add(new LogRecord(source.withTime(entry), "", "", labels));
             } else {

@@ -92,6 +92,7 @@ final class ProjectLogConsumer {
     private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
 
     private final Set<String> changedSources = new HashSet<>();
+    private final LogDeduplicationWindow deduplication = new LogDeduplicationWindow();
     private final MiningCheckpointStore checkpointStore;
     private final IngestCounts total;
 
@@ -174,6 +175,7 @@ final class ProjectLogConsumer {
                 LogSourceProgress stored = SnakeCaseJson.read(event.value(), LogSourceProgress.class);
                 putSourceAndTrimParsers(stored.source(), new LogSourceParseState(stored));
             }
+            case LogDeduplicationWindow.EVENT_TYPE -> deduplication.restore(event.value());
             default -> {}
         }
     }
@@ -191,6 +193,7 @@ final class ProjectLogConsumer {
         return FIXED_BYTES
                 + patterns.estimateHeapBytes()
                 + checkpointStore.bytes()
+                + deduplication.bytes()
                 + sources.size() * SOURCE_BYTES
                 + parserBytes;
     }
@@ -293,7 +296,8 @@ final class ProjectLogConsumer {
             return false;
         }
         commitIfCheckpointWouldOverflow(batch.lines().size());
-        mineAndAppendBatch(batch, event);
+        mineAndAppendBatch(
+                deduplication.filter(batch, RawLineBatch.deduplicationKeyOf(event), receivedMillis(event)), event);
         return batch.last();
     }
 
@@ -490,7 +494,9 @@ final class ProjectLogConsumer {
 
     /** Commits first if the changes from this many more lines might not fit in one checkpoint write. */
     private void commitIfCheckpointWouldOverflow(int nextLines) {
-        if (checkpointStore.isFull(patterns.changedCount() + changedSources.size(), nextLines)) {
+        // The keys of the next lines can change the newest segment, and start another.
+        int changedSegments = deduplication.changedCount() + 2;
+        if (checkpointStore.isFull(patterns.changedCount() + changedSources.size() + changedSegments, nextLines)) {
             commit();
         }
     }
@@ -504,12 +510,13 @@ final class ProjectLogConsumer {
         LogPatternRegistry.Changes changes = patterns.takeChanges();
         changes.removed().forEach(checkpointStore::remove);
         changes.changed().forEach((id, data) -> checkpointStore.put(LogProjectRooms.PATTERN, id, data));
+        deduplication.stageChanges(checkpointStore);
         for (String id : changedSources) {
             LogSourceParseState source = Objects.requireNonNull(sources.get(id));
             checkpointStore.put(LogProjectRooms.SOURCE, SOURCE_KEY_PREFIX + id, SnakeCaseJson.write(source.progress()));
         }
         evictedPatterns += changes.evicted();
-        // Stored keys are either patterns or sources, so subtracting the sources gives the pattern count. Unchanged
+        // The stored keys that are neither sources nor deduplication segments are patterns. Unchanged
         // sources are listed by offset; changed ones are written with this checkpoint and only counted.
         checkpointStore.write(new MiningCheckpoint(
                 ++checkpointNumber,
@@ -522,7 +529,7 @@ final class ProjectLogConsumer {
                 total.entries,
                 total.bytes,
                 total.problems,
-                checkpointStore.size() - sources.size(),
+                checkpointStore.size() - sources.size() - deduplication.segmentCount(),
                 evictedPatterns,
                 sources.keySet().stream()
                         .filter(id -> !changedSources.contains(id))

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,9 +56,13 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void oversizedJsonStringIsTruncatedToAboutTheMaximumLineLength() {
-        assertThat(of("\"" + "\\u00e9".repeat(200_000) + "\"").text().length())
-                .isBetween(LogLineReader.LINE_BYTES_MAX + 1, LogLineReader.LINE_BYTES_MAX + 10);
+    void oversizedJsonStringIsRefused() {
+        String longest = "x".repeat(IngestTextDecoder.BYTES_MAX);
+        LazyJsonValue oversized = of("\"" + longest + "y\"");
+
+        assertThat(of("\"" + longest + "\"").text()).isEqualTo(longest);
+        assertThatThrownBy(oversized::text).hasMessageContaining("more than 1048576 bytes");
+        assertThat(oversized.startOfText()).isEqualTo(longest);
     }
 
     @Test

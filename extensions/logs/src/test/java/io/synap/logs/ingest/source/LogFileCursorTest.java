@@ -24,7 +24,11 @@ class LogFileCursorTest {
         LogFileCursor stored = SnakeCaseJson.read(SnakeCaseJson.write(cursor), LogFileCursor.class);
         ByteBuffer chunk = bytes(file.substring((int) stored.chunkStart()));
         assertThat(stored.matchesTail(chunk, stored.chunkStart())).isTrue();
-        return stored.consumeLines(chunk, stored.chunkStart(), false, (text, _) -> lines.add(text));
+        return stored.consumeLines(
+                chunk,
+                stored.chunkStart(),
+                false,
+                (text, isRest, _) -> lines.add(isRest ? lines.removeLast() + text : text));
     }
 
     @Test
@@ -37,6 +41,20 @@ class LogFileCursorTest {
                 cursor = read(cursor, file.substring(0, length));
             }
             assertThat(lines).hasSize(60).containsOnly(ENTRY);
+        }
+    }
+
+    @Test
+    void longLinesAndEntriesOfAGrowingFileAreReadWhole() {
+        String entry = "{\"msg\":\"" + "x\\\"]".repeat(200_000) + "\"}";
+        for (String file : List.of("a " + entry + "\n" + ENTRY + "\n", "[" + entry + "," + ENTRY + "]")) {
+            lines.clear();
+            LogFileCursor cursor = LogFileCursor.START;
+            for (int length = 99_999; length < file.length() + 99_999; length += 99_999) {
+                cursor = read(cursor, file.substring(0, Math.min(length, file.length())));
+            }
+            assertThat(lines).hasSize(2).endsWith(ENTRY);
+            assertThat(lines.getFirst()).endsWith(entry);
         }
     }
 

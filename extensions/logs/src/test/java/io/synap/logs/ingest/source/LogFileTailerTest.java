@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.logs.parse.LogLineReader;
-import io.synap.logs.store.IngestProblem;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -21,7 +19,6 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -290,16 +287,18 @@ class LogFileTailerTest {
     }
 
     @Test
-    void oversizedLineIsTruncatedAndAllFollowingLinesAreStillRead() throws IOException {
-        append("app.log", "x".repeat(1_500_000));
+    void longLineIsReadInPartsAlsoAcrossARestart() throws IOException {
+        String start = "x" + "€".repeat(500_000);
+        append("app.log", start);
         follow();
         stop();
         append("app.log", "rest\n" + "\n".repeat(LogFileCursor.LINES_MAX) + "last\n");
         follow();
 
-        assertThat(project.texts).hasSize(LogFileCursor.LINES_MAX + 2).endsWith("last");
-        assertThat(project.texts.getFirst()).hasSize(LogLineReader.LINE_BYTES_MAX);
-        assertThat(project.problems).isEqualTo(Map.of(IngestProblem.CUT, 1L));
+        int parts = 23;
+        assertThat(project.texts).hasSize(parts + LogFileCursor.LINES_MAX + 1).endsWith("last");
+        assertThat(String.join("", project.texts.subList(0, parts))).isEqualTo(start + "rest");
+        assertThat(project.problems).isEmpty();
     }
 
     @Test

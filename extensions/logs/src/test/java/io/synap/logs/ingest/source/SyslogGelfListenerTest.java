@@ -49,9 +49,9 @@ class SyslogGelfListenerTest {
                 in,
                 MessageFramer.Framing.SYSLOG,
                 heapBudget,
-                (bytes, length, cut) ->
-                        messages.add((length > 100 ? length + " bytes" : new String(bytes, 0, length, UTF_8))
-                                + (cut ? " cut" : "")));
+                (bytes, length, isRest, cut) -> messages.add((isRest ? "+" : "")
+                        + (length > 100 ? length + " bytes" : new String(bytes, 0, length, UTF_8))
+                        + (cut ? " cut" : "")));
         return messages;
     }
 
@@ -84,14 +84,14 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void oversizedMessageIsTruncatedWithoutAffectingTheNextMessage() {
+    void longMessageIsSplitIntoPartsWithoutAffectingTheNextMessage() {
         String large = "<1>" + "x".repeat(99_997);
 
         assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
-                .containsExactly("65536 bytes cut", "65536 bytes cut", "<2>a", "<3>b cut");
+                .containsExactly("65536 bytes", "+34464 bytes", "65536 bytes", "+34464 bytes", "<2>a", "<3>b cut");
         assertThat(heapBudget.partialMessageBytes.drainPermits())
                 .isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
-        assertThat(frames(large + "\n<2>a", 1000)).containsExactly("4096 bytes cut", "<2>a");
+        assertThat(frames("<1>" + "ü".repeat(2050) + "\n<2>a", 1000)).containsExactly("4095 bytes", "+üüüü", "<2>a");
     }
 
     @Test
