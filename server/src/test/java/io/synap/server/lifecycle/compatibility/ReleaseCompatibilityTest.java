@@ -53,7 +53,7 @@ class ReleaseCompatibilityTest {
     private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
 
     /** The names whose removal has an upgrade step in CHANGELOG.md. */
-    private static final Pattern REMOVED = Pattern.compile("cli synap_queue_tail( .*)?");
+    private static final Pattern REMOVED = Pattern.compile("cli synap_queue_(tail|dead_remove)( .*)?");
 
     /** Fields that change over time or exist only at run time. */
     private static final Set<String> PASSING = Set.of(
