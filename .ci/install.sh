@@ -115,7 +115,4 @@ install_peers() {
     # A source of the import. It has another name, because the comparisons need Redis 7.0.
     from_conda '' redis-server=8.8.0
     ln -sf "$environment/bin/redis-server" "$tools/bin/redis-server-8"
-    # The conformance suite of MCP needs a later Node.js than the clients.
-    from_conda '' nodejs=22
-    export MCP_NODE=$environment/bin/node
 }

@@ -12,12 +12,6 @@ from scenario import Failure
 from servers import CHECKOUT
 
 _NPM_OPTIONS = ("--prefer-offline", "--no-audit", "--no-fund")
-_TRANSPILE = """
-const [typescript, source] = process.argv.slice(1);
-const compilerOptions = { module: 'es2022', target: 'es2022' };
-const text = require('node:fs').readFileSync(source, 'utf8');
-console.log(require(typescript).transpileModule(text, { compilerOptions }).outputText);
-"""
 
 
 class Program(NamedTuple):
@@ -86,10 +80,7 @@ def typescript(folder: Path, origin: str, program: Program = ADAPTER) -> list[st
         call("npm", "pack", *_NPM_OPTIONS, "--pack-destination", folder, folder=_copy_sources(project, folder))
         shutil.rmtree(folder / "sources")
         call("npm", "install", *_NPM_OPTIONS, *folder.glob("*.tgz"), folder=folder)
-    compiler, source = project / "node_modules/typescript", project / "test" / program.typescript
-    (folder / "adapter.js").write_text(call("node", "-e", _TRANSPILE, compiler, source, folder=folder), "utf-8")
-    has_websocket = call("node", "-p", "typeof WebSocket", folder=folder).strip() == "function"
-    return ["node", *([] if has_websocket else ["--experimental-websocket"]), str(folder / "adapter.js")]
+    return ["node", str(shutil.copy(project / "test" / program.typescript, folder))]
 
 
 def python(folder: Path, origin: str, program: Program = ADAPTER) -> list[str]:

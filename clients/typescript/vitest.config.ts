@@ -3,7 +3,6 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     globalSetup: 'test/shared-server.ts',
-    execArgv: 'WebSocket' in globalThis ? [] : ['--experimental-websocket', '--no-warnings'],
     maxWorkers: 2,
     isolate: false,
     testTimeout: 120_000,

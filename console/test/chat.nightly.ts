@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
+import { stripTypeScriptTypes } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium, type Page } from 'playwright-core';
 import { Synap, type SynapError } from 'synap-client';
-import typescript from 'typescript';
 import { expect, inject, onTestFinished, test } from 'vitest';
 import { type Server, startServer } from '../../clients/typescript/test/server';
 
@@ -37,14 +37,9 @@ const HTML = `<!doctype html>
   });
 </script>`;
 
-function transpile(source: string): string {
-  const compilerOptions = { module: typescript.ModuleKind.ES2022, target: typescript.ScriptTarget.ES2022 };
-  return typescript.transpileModule(source, { compilerOptions }).outputText;
-}
-
 function recipeFile(name: string): string {
   const blocks = readFileSync(join(CHECKOUT, 'docs/guides/recipes/chat.md'), 'utf8').split(/^```.*\n/m);
-  return transpile(blocks.find((block) => block.startsWith(`// ${name}\n`))!);
+  return stripTypeScriptTypes(blocks.find((block) => block.startsWith(`// ${name}\n`))!);
 }
 
 async function listen(listener?: RequestListener): Promise<{ port: number; close(): void }> {
@@ -100,7 +95,8 @@ class Backend {
 
   #js(path: string): string | undefined {
     const file = join(CHECKOUT, `clients/typescript/src/${/^\/client\/([\w-]+)\.js$/.exec(path)?.[1]}.ts`);
-    if (!this.#scripts.has(path) && existsSync(file)) this.#scripts.set(path, transpile(readFileSync(file, 'utf8')));
+    if (!this.#scripts.has(path) && existsSync(file))
+      this.#scripts.set(path, stripTypeScriptTypes(readFileSync(file, 'utf8')));
     return this.#scripts.get(path);
   }
 }

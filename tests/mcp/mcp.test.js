@@ -11,8 +11,6 @@ import knownFailures from './known-failures.json';
 
 const INFO = { name: 'checks', version: '1.0.0' };
 const SUITE = 'node_modules/@modelcontextprotocol/conformance/dist/index.js';
-// The conformance suite needs Node.js 22. MCP_NODE names one if this is older.
-const NODE_22 = process.env.MCP_NODE ?? (parseInt(process.versions.node) >= 22 ? process.execPath : undefined);
 
 /** The scenarios that apply to a server without the suite's own tools, with the least number of checks that pass. */
 const PASSING = {
@@ -85,12 +83,12 @@ test.each([
   expect(problems).toEqual([]);
 });
 
-test.skipIf(!NODE_22).each(Object.keys(PASSING))('the conformance suite of %s has only known failures', async (revision) => {
+test.each(Object.keys(PASSING))('the conformance suite of %s has only known failures', async (revision) => {
   const folder = await mkdtemp(join(tmpdir(), 'synap-conformance-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   // Its exit status says only that some scenario has failed.
   const printed = await new Promise((resolve) =>
-    execFile(NODE_22, [SUITE, 'server', '--url', url.href, '--requirements', revision, '-o', folder], (error, out) =>
+    execFile(process.execPath, [SUITE, 'server', '--url', url.href, '--requirements', revision, '-o', folder], (error, out) =>
       resolve(`${error}\n${out}`),
     ),
   );

@@ -25,9 +25,15 @@ export interface MonitorOptions extends BatchOptions, RecordOptions {
 const MONITOR_OPTIONS =
   'url token user password timeoutMs project flushMs bufferBytesMax onError service version stage headers capture skip waitUntil';
 
+interface HonoRoute {
+  path: string;
+  method: string;
+  handler: Function;
+}
+
 /** What the middleware needs of Hono's context. */
 export interface HonoContext {
-  req: { raw: Request; routeIndex: number; matchedRoutes: { path: string; method: string; handler: Function }[] };
+  req: { raw: Request; routeIndex: number; matchedRoutes?: HonoRoute[] };
   res: Response;
   env: unknown;
   readonly executionCtx: unknown;
@@ -77,7 +83,8 @@ export class RequestMonitor {
         return started;
       });
       if (!watch) return next();
-      const route = () => this.#guarded(() => (watch.exchange.endpoint = routeOf(context)));
+      const reached = this.#guarded(() => watchRouteIndex(context.req));
+      const route = () => this.#guarded(() => (watch.exchange.endpoint = routeOf(context, reached?.() ?? 0)));
       try {
         await next();
       } catch (error) {
@@ -166,9 +173,35 @@ function executionOf(context: HonoContext): unknown {
   }
 }
 
+/** Returns a function that gives the index of the last handler that has run. Hono 5 resets `routeIndex` when `next` returns. */
+function watchRouteIndex(req: HonoContext['req']): () => number {
+  let current = req.routeIndex;
+  let highest = current;
+  Object.defineProperty(req, 'routeIndex', {
+    get: () => current,
+    set(index: number) {
+      current = index;
+      highest = Math.max(highest, index);
+    },
+  });
+  return () => highest;
+}
+
+/**
+ * Hono 5 offers these only through its module `hono/route`, which a package without dependencies cannot import. That
+ * module reads the router's result from the only member of the request class whose key is a symbol.
+ */
+function matchedRoutesOf(req: HonoContext['req']): HonoRoute[] {
+  if (req.matchedRoutes) return req.matchedRoutes;
+  const [key] = Object.getOwnPropertySymbols(Object.getPrototypeOf(req));
+  if (!key) throw new Error('this version of Hono does not expose the routes of a request');
+  const [matches]: [[[unknown, HonoRoute]][]] = Reflect.get(req, key);
+  return matches.map(([[, route]]) => route);
+}
+
 /** The route that has answered. If a middleware has answered, the route that was next. */
-function routeOf({ req }: HonoContext): string {
-  const isRoute = ({ method, handler }: (typeof req.matchedRoutes)[number]) =>
+function routeOf({ req }: HonoContext, reached: number): string {
+  const isRoute = ({ method, handler }: HonoRoute) =>
     method !== 'ALL' || (Object(handler).__COMPOSED_HANDLER ?? handler).length < 2;
-  return req.matchedRoutes.slice(req.routeIndex).find(isRoute)?.path ?? UNMATCHED;
+  return matchedRoutesOf(req).slice(reached).find(isRoute)?.path ?? UNMATCHED;
 }

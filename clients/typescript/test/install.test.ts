@@ -36,10 +36,8 @@ import { useRoom } from 'synap-client/react';
 console.log(typeof useRoom);
 `;
 
-/** Without it, Node.js loads the ES modules for `require` too. */
-const COMMON_JS = process.allowedNodeEnvironmentFlags.has('--experimental-require-module')
-  ? ['--no-experimental-require-module']
-  : [];
+/** Selects the CommonJS build, as a loader does that cannot `require` an ES module. */
+const COMMON_JS = '--no-require-module';
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   // The settings and the tools of the npm that runs this test must not help.
@@ -62,9 +60,8 @@ test('a fresh clone installs and packs for ESM and CommonJS', { timeout: 400_000
     await mkdir(project);
     await writeFile(join(project, 'package.json'), '{}');
   }
-  const flags = process.execArgv.filter((flag) => flag.includes('websocket'));
-  const node = (project: string, ...args: string[]) => run(project, process.execPath, ...flags, ...args);
-  const strict = ['--strict', '--target', 'es2022', '--lib', 'es2022,dom', '--skipDefaultLibCheck'];
+  const node = (project: string, ...args: string[]) => run(project, process.execPath, ...args);
+  const strict = ['--strict', '--target', 'es2025', '--lib', 'es2025,dom', '--skipDefaultLibCheck'];
   const tsc = (...args: string[]) => run(packed, join(PACKAGE, 'node_modules/.bin/tsc'), ...strict, ...args);
 
   await run(linked, 'npm', 'install', '../clone');
@@ -78,13 +75,10 @@ test('a fresh clone installs and packs for ESM and CommonJS', { timeout: 400_000
   // A program ends after close, and needs no React.
   expect(await readdir(join(packed, 'node_modules'))).not.toContain('react');
   expect(await node(linked, 'main.mjs')).toBe('yes');
-  expect([await node(packed, 'main.mjs'), await node(packed, ...COMMON_JS, 'main.cjs')]).toEqual(['yes', 'yes']);
+  expect([await node(packed, 'main.mjs'), await node(packed, COMMON_JS, 'main.cjs')]).toEqual(['yes', 'yes']);
   await symlink(join(PACKAGE, 'node_modules/react'), join(packed, 'node_modules/react'));
-  expect([await node(packed, 'hook.mjs'), await node(packed, ...COMMON_JS, 'hook.cjs')]).toEqual([
-    'function',
-    'function',
-  ]);
+  expect([await node(packed, 'hook.mjs'), await node(packed, COMMON_JS, 'hook.cjs')]).toEqual(['function', 'function']);
   const same =
     "import('synap-client').then(({ SynapError }) => console.log(SynapError === require('synap-client').SynapError))";
-  expect(await node(packed, '-e', same)).toBe(String(COMMON_JS.length > 0));
+  expect(await node(packed, '-e', same)).toBe('true');
 });

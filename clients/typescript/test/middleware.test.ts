@@ -2,12 +2,14 @@ import { createRequire } from 'node:module';
 import { getRequestListener } from '@hono/node-server';
 import express5 from 'express';
 import { Hono } from 'hono';
+import { Hono as EarlierHono } from 'hono4';
 import { describe, expect, test, vi } from 'vitest';
 import type { MonitorOptions, RequestMonitor } from '../src/middleware.js';
 import { monitored, serve } from './receiver.js';
 import { client, gate } from './support.js';
 
 const express4: typeof express5 = createRequire(import.meta.url)('express4');
+const Hono4 = EarlierHono as unknown as typeof Hono;
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const traceparent = `00-${TRACE}-00f067aa0ba902b7-01`;
 
@@ -63,7 +65,7 @@ function routes(app: Hono, of: (context: any) => object, ...[monitor, later, arr
   });
   app.get('/stream', () => stream(later, false));
   app.get('/broken', () => stream(later, true));
-  const members = new Hono().get('/', (c) => c.text(''));
+  const members = new (app.constructor as typeof Hono)().get('/', (c) => c.text(''));
   members.get('/:member', () => {
     throw new Error('on purpose');
   });
@@ -76,7 +78,9 @@ const listen = (handler: (request: Request, env: any) => unknown) =>
 const FRAMEWORKS: Record<string, Application> = {
   'Express 5': withExpress(express5),
   'Express 4': withExpress(express4),
-  Hono: (...args) => listen(routes(new Hono().use(args[0].hono()), (c) => c, ...args).fetch),
+  'Hono 5': (...args) => listen(routes(new Hono().use(args[0].hono()), (c) => c, ...args).fetch),
+  'Hono 4': (...args) =>
+    listen(routes(new EarlierHono().use(args[0].hono()) as unknown as Hono, (c) => c, ...args).fetch),
   'a fetch handler': (...args) => listen(args[0].fetch(routes(new Hono(), (c) => c.req.raw, ...args).fetch)),
 };
 
@@ -228,4 +232,19 @@ test('a fetch handler passes its error on, and waitUntil lasts until the record 
   await (await app.fetch(new Request('http://shop/admin/keys'), {}, platform)).text();
   await waiting[1];
   expect(records.splice(0)).toMatchObject([{ endpoint: '/admin/:page', status: 401 }]);
+});
+
+test.each([
+  ['Hono 5', Hono],
+  ['Hono 4', Hono4],
+])('%s reports the route that has answered, not one that has passed the request on', async (_, Application) => {
+  const { monitor, next } = await monitored();
+  const app = new Application().use(monitor.hono());
+  app.get('/files/*', (c, passOn) => (c.req.query('cached') ? Promise.resolve(c.text('')) : passOn()));
+  app.get('/files/:name', (c) => c.text(''));
+
+  await (await app.request('/files/a')).text();
+  expect(await next()).toMatchObject({ endpoint: '/files/:name' });
+  await (await app.request('/files/a?cached=yes')).text();
+  expect(await next()).toMatchObject({ endpoint: '/files/*' });
 });

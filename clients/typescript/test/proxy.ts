@@ -48,7 +48,7 @@ export async function startProxy(target: string): Promise<Proxy> {
       delay = undefined;
       client.off('close', end).destroy();
     });
-    server.on('data', (chunk) => {
+    server.on('data', (chunk: Buffer) => {
       rename?.(chunk);
       const at = mark === undefined ? -1 : chunk.indexOf(mark);
       if (pair.muted || !client.writable) proxy.dropped += chunk.length;

@@ -78,7 +78,7 @@
           </svelte:boundary>
         {/key}{/key}
     {/if}
-    <p class="notice" class:card={notice.text} role="status">{notice.text}</p>
+    <p class={['notice', { card: notice.text }]} role="status">{notice.text}</p>
   </main>
 </div>
 

@@ -41,7 +41,7 @@
       Menu
     </button>
   </div>
-  <div id="menu" class:unfolded>
+  <div id="menu" class={{ unfolded }}>
     <nav aria-label="Pages">
       {#each sections as { title, pages }, at (title)}
         <div role={title ? 'group' : undefined} aria-label={title || undefined}>

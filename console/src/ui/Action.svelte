@@ -56,7 +56,7 @@
   }
 </script>
 
-<button type="button" class:primary class:bad={danger} aria-label={title} aria-disabled={busy} onclick={clicked}>
+<button type="button" class={{ primary, bad: danger }} aria-label={title} aria-disabled={busy} onclick={clicked}>
   {label}
 </button>
 {#if open || error}

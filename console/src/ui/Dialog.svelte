@@ -32,7 +32,7 @@
   }
 </script>
 
-<dialog class="card stack" class:wide aria-label={label} oncancel={close} onclose={close} {@attach open}>
+<dialog class={['card stack', { wide }]} aria-label={label} oncancel={close} onclose={close} {@attach open}>
   {@render children()}
 </dialog>
 

@@ -5,9 +5,9 @@
   let { facts, tiles = false }: { facts: Fact[]; tiles?: boolean } = $props();
 </script>
 
-<dl class:tiles>
+<dl class={{ tiles }}>
   {#each facts as { name, value, note, href }, at (at)}
-    <div class:card={tiles}>
+    <div class={{ card: tiles }}>
       <dt class="muted">{name}</dt>
       <dd>
         <span>

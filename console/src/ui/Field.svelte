@@ -41,7 +41,7 @@
   });
 </script>
 
-<div class:checkbox={type === 'checkbox'}>
+<div class={{ checkbox: type === 'checkbox' }}>
   <label for={id}>{label}</label>
   {#if options}
     <select {...shared} bind:value>

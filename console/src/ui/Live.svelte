@@ -96,7 +96,7 @@
 {#if gap}<p class="banner warn" role="alert">{gap}</p>{/if}
 <Table {label} {columns} {empty} rows={feed.rows} key={(row) => row} selected={(row) => row === chosen} />
 {#if chosen}
-  {@const { name, at, facts, content, length = 0, instead } = chosen}
+  {const { name, at, facts, content, length = 0, instead } = $derived(chosen)}
   {#key chosen}
     <Detail title={name} onclose={() => (chosen = undefined)}>
       <Facts facts={[{ name: 'Time', value: time(at) }, ...facts]} />

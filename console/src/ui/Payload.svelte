@@ -27,7 +27,7 @@
     </span>
   </div>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (a keyboard must be able to scroll it) -->
-  <pre tabindex="0" class:hex={view === 'Hex'}>{view === 'Hex'
+  <pre tabindex="0" class={{ hex: view === 'Hex' }}>{view === 'Hex'
       ? hexDump(start)
       : view === 'JSON'
         ? json

@@ -115,9 +115,9 @@
     <thead>
       <tr aria-rowindex={1}>
         {#each columns as column, at (column.title)}
-          {@const sign = order?.title === column.title ? order.sign : 0}
+          {const sign = $derived(order?.title === column.title ? order.sign : 0)}
           <th
-            class:numeric={column.numeric}
+            class={{ numeric: column.numeric }}
             style:width={widths[at]}
             aria-sort={sign ? (sign > 0 ? 'ascending' : 'descending') : undefined}
           >
@@ -131,10 +131,10 @@
     <tbody>
       {@render space(first)}
       {#each keyed as [id, row], at (id)}
-        <tr aria-rowindex={first + at + 2} class:selected={selected?.(row)} style:height="{ROW_PX}px">
+        <tr aria-rowindex={first + at + 2} class={{ selected: selected?.(row) }} style:height="{ROW_PX}px">
           {#each columns as { title, text, href, cell, numeric, mono } (title)}
-            {@const shownText = text?.(row).slice(0, CELL_CHARS_MAX)}
-            <td class:numeric class:mono title={numeric ? undefined : shownText}>
+            {const shownText = $derived(text?.(row).slice(0, CELL_CHARS_MAX))}
+            <td class={{ numeric, mono }} title={numeric ? undefined : shownText}>
               {#if cell}{@render cell(row)}
               {:else if href}<a href={href(row)}>{shownText || '(empty)'}</a>
               {:else}{shownText}{/if}

@@ -100,7 +100,7 @@
 
 <Problem error={found.error} />
 {#if found.value}
-  {@const { data, total, metadata, endpoints, countries, progress } = found.value}
+  {const { data, total, metadata, endpoints, countries, progress } = $derived(found.value)}
   {#if metadata.partial}<p class="banner warn">A part of this range is no longer kept.</p>{/if}
   {#each progress.rows as { project, late, future, lost_batches, lag_ms } (project)}
     {#if lag_ms > LAG_MS_MAX}<p class="banner warn">The metrics of {project} are {duration(lag_ms)} behind.</p>{/if}
@@ -121,7 +121,7 @@
     <Facts tiles facts={tiles(total)} />
     <div class="columns">
       {#each charts(duration(metadata.windowSize * 1000)) as [title, format, lines], at (at)}
-        {@const figures = Object.values<Figure>(lines)}
+        {const figures = $derived(Object.values<Figure>(lines))}
         <Chart
           {title}
           {format}

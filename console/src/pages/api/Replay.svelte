@@ -121,9 +121,9 @@
   </Form>
 </section>
 {#if result}
-  {@const { comparison } = result}
-  {@const [tone, text] = verdict(comparison)}
-  {@const rows = differences(comparison)}
+  {const { comparison } = $derived(result)}
+  {const [tone, text] = $derived(verdict(comparison))}
+  {const rows = $derived(differences(comparison))}
   <section class="card stack" aria-label="Comparison" tabindex="-1" {@attach (card) => card.focus()}>
     <h2>Comparison</h2>
     <p class="banner {tone}">{text}</p>

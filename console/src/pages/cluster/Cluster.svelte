@@ -76,7 +76,7 @@
   <p>This page needs the permission <code>admin=read</code>.</p>
 {:else if status.value !== undefined}
   {#if status.value}
-    <div class="stack" class:stale>
+    <div class={['stack', { stale }]}>
       <Facts tiles facts={facts(status.value)} />
       <Groups own={status.value} {stale} ondone={status.refresh} />
       {#key past.value}<Trends status={status.value} past={past.value?.charts} />{/key}

@@ -76,7 +76,7 @@
   </p>
 {/if}
 {#each drawn as listed (listed.group)}
-  {@const { group, shards } = listed}
+  {const { group, shards } = $derived(listed)}
   <GroupCard {listed} own={group === own.group ? own : undefined} loading={!all.value} {stale} {ondone}>
     {#if session.identity?.is_admin && all.value && group > 1 && shards.length === 0}
       <Action

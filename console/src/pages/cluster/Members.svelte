@@ -57,19 +57,17 @@
   {/if}
 {/snippet}
 
-<ul aria-label="Members" style:--others={Math.max(1, others.length)} class:alone={others.length === 0}>
+<ul aria-label="Members" style:--others={Math.max(1, others.length)} class={{ alone: others.length === 0 }}>
   {#if !leader}<li class="leader"><div class="member vacant bad">No leader</div></li>{/if}
   {#each status.members as member (member.name)}
-    {@const { name, address, role, answers, behind, connections, version } = member}
-    {@const isHome = isOwn && name === connection.home}
-    {@const url = isHome ? undefined : urlOf(member)}
+    {const { name, address, role, answers, behind, connections, version } = $derived(member)}
+    {const isHome = $derived(isOwn && name === connection.home)}
+    {const url = $derived(isHome ? undefined : urlOf(member))}
     <li
       aria-label={name}
-      class:leader={name === leader}
-      class:first={member === others[0]}
-      class:last={member === others.at(-1)}
+      class={{ leader: name === leader, first: member === others[0], last: member === others.at(-1) }}
     >
-      <div class="member" class:down={!answers}>
+      <div class={['member', { down: !answers }]}>
         <div class="row">
           <strong>
             {#if url}<a href="{url}/{link('cluster')}" title="Open console">{name}</a>{:else}{name}{/if}
@@ -88,8 +86,7 @@
       </div>
       {#if name !== leader}
         <small
-          class="link {toneOf(member)}"
-          class:broken={!answers || !leader}
+          class={[`link ${toneOf(member)}`, { broken: !answers || !leader }]}
           title="Committed entries that it has not applied"
         >
           lag {count(behind)}

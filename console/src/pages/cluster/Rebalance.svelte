@@ -23,7 +23,7 @@
 </script>
 
 {#if last.value?.state === 'running'}
-  {@const { moved, pending, pending_bytes, pending_disk_bytes, waits_for } = last.value}
+  {const { moved, pending, pending_bytes, pending_disk_bytes, waits_for } = $derived(last.value)}
   <span class="muted">
     Rebalancing: {moved} of {moved + pending} shards, {size(pending_bytes, pending_disk_bytes)} left. {waits_for}
   </span>

@@ -71,7 +71,7 @@
 
 <Problem error={!isUnreachable(info.error) && info.error} />
 {#if info.value}
-  {@const { role, operations, port, primary, replicas } = info.value}
+  {const { role, operations, port, primary, replicas } = $derived(info.value)}
   {#if !member}
     {#if primary?.stage === 'connecting'}
       <p class="banner bad" role="alert">

@@ -9,9 +9,9 @@
 </script>
 
 <figure>
-  <div aria-hidden="true" class:served>
+  <div aria-hidden="true" class={{ served }}>
     {#each { length: SHARDS }, shard}
-      <span class:own={shards.includes(shard)} class:leaving={leaving.includes(shard)} title="Shard {shard}"></span>
+      <span class={{ own: shards.includes(shard), leaving: leaving.includes(shard) }} title="Shard {shard}"></span>
     {/each}
   </div>
   <figcaption class={served ? 'muted' : 'bad'}>

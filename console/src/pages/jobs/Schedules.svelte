@@ -38,9 +38,9 @@
   {#if id !== type}<small class="muted">{type}</small>{/if}
 {/snippet}
 {#snippet actions(schedule: Schedule)}
-  {@const { id, paused } = schedule}
-  {@const own = path`/jobs/schedules/${id}`}
-  {@const [label, verb] = paused ? ['Resume', 'resume'] : ['Pause', 'pause']}
+  {const { id, paused } = $derived(schedule)}
+  {const own = $derived(path`/jobs/schedules/${id}`)}
+  {const [label, verb] = $derived(paused ? ['Resume', 'resume'] : ['Pause', 'pause'])}
   <Action label="Run now" title="Run now: {id}" run={() => start(own)}>
     <p>This publishes a job in addition to the scheduled runs.</p>
   </Action>

@@ -49,7 +49,7 @@
 </script>
 
 {#snippet named(row: JobType)}
-  {@const { type, handler, paused } = row}
+  {const { type, handler, paused } = $derived(row)}
   {#if paused}<span class="badge warn">paused</span>{/if}
   <a href={link('jobs', { tab: 'runs', type })}>{type}</a>
   {#if handler !== 'worker'}<span class="badge muted">{handler === 'builtin' ? 'built-in' : handler}</span>{/if}
@@ -59,7 +59,7 @@
   <a href={deadLetters(row)} class={row.dead_letters ? 'badge bad' : ''}>{count(row.dead_letters)}</a>
 {/snippet}
 {#snippet actions(jobType: JobType)}
-  {@const { type, handler, description } = jobType}
+  {const { type, handler, description } = $derived(jobType)}
   <RunJob {type} {description} label="Run now" title="Run now: {type}" />
   {#if handler !== 'builtin'}
     <TypeSettings {jobType} {onchange} />

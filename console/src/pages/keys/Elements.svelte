@@ -86,7 +86,7 @@
 
 {#snippet valueCell(element: Element)}
   <span>
-    <button class="value" class:muted={element.value.length === 0} onclick={() => (shown = element)}>
+    <button class={['value', { muted: element.value.length === 0 }]} onclick={() => (shown = element)}>
       <bdi>{cellOf(element.value).replace(/^ +$/, (spaces) => `"${spaces}"`)}</bdi>
     </button>
   </span>
@@ -147,13 +147,13 @@
         onchange={(event) => go(event.currentTarget.value || '0')}
       />
     {/if}
-    <button class:off={from === '0'} aria-disabled={from === '0'} onclick={previous}>Previous</button>
-    <button class:off={!poll.value?.next} aria-disabled={!poll.value?.next} onclick={next}>Next</button>
+    <button class={{ off: from === '0' }} aria-disabled={from === '0'} onclick={previous}>Previous</button>
+    <button class={{ off: !poll.value?.next }} aria-disabled={!poll.value?.next} onclick={next}>Next</button>
     {#if indexed && !match}<button onclick={() => go(`-${PAGE}`)}>Last</button>{/if}
   {/if}
 </nav>
 {#if shown}
-  {@const title = titleFor(shown).replace(/^./, (letter) => letter.toUpperCase())}
+  {const title = $derived(titleFor(shown).replace(/^./, (letter) => letter.toUpperCase()))}
   <Dialog wide label={title} onclose={() => (shown = undefined)}>
     <h2><bdi>{title}</bdi></h2>
     {#if shown.field && title.endsWith('…')}<Payload label="Field" value={shown.field} />{/if}

@@ -79,7 +79,7 @@
   <Problem error={poll.error} />
   <div class="row">
     {#if info}
-      {@const { type, memoryBytes, expireAtMs } = info}
+      {const { type, memoryBytes, expireAtMs } = $derived(info)}
       <dl class="row">
         <div>
           <dt>Length</dt>

@@ -116,10 +116,10 @@
 </script>
 
 {#snippet nameCell(row: Row)}
-  {@const title = titleOf(row.name)}
+  {const title = $derived(titleOf(row.name))}
   <div class="cell" style:padding-left="{row.depth * 0.9}rem">
     {#if row.folder}
-      {@const { keys, open } = row.folder}
+      {const { keys, open } = $derived(row.folder)}
       <button
         class="name"
         aria-label={title}
@@ -134,8 +134,7 @@
       </a>
     {:else}
       <a
-        class="name"
-        class:leaf={delimiter}
+        class={['name', { leaf: delimiter }]}
         href={keyLink(row.name)}
         {title}
         aria-label={title}

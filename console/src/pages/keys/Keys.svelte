@@ -58,7 +58,7 @@
 {#if tab === 'prompt'}
   <Prompt {database} />
 {:else}
-  <div class="stack page" class:open={name !== undefined && tab !== 'watch'}>
+  <div class={['stack page', { open: name !== undefined && tab !== 'watch' }]}>
     <div class="search">
       <Form inline submit="Find" run={search}>
         <Field name="text" label="Prefix or glob" type="search" placeholder="user: or user:*:cart" bind:value={typed} />

@@ -74,7 +74,7 @@
   <div class="output mono" role="log" aria-label="Replies" tabindex="0" bind:this={output}>
     {#each prompt.exchanges as exchange (exchange)}
       <p class="lines"><span class="muted">{exchange.prompt}</span> <b>{exchange.line}</b></p>
-      <p class="reply lines" class:bad={exchange.failed}>{exchange.output}</p>
+      <p class={['reply lines', { bad: exchange.failed }]}>{exchange.output}</p>
     {/each}
   </div>
   <div class="input">
@@ -94,7 +94,7 @@
   <small id="command-hint" class="muted">{hint}</small>
 </section>
 {#if question}
-  {@const { line, danger, answer } = question}
+  {const { line, danger, answer } = $derived(question)}
   <Dialog label="Run this command?" onclose={() => answer(false)}>
     <h2>Run this command?</h2>
     <Form danger submit="Run" run={() => answer(true)} oncancel={() => answer(false)}>

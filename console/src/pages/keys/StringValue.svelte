@@ -44,8 +44,8 @@
 
 <Problem error={poll.error} />
 {#if entry}
-  {@const { value, truncated, version } = entry}
-  {@const isSmall = !truncated && value.length <= EDITED_BYTES_MAX}
+  {const { value, truncated, version } = $derived(entry)}
+  {const isSmall = $derived(!truncated && value.length <= EDITED_BYTES_MAX)}
   <Payload {value} />
   <div class="row">
     {#if writable && (isSmall || conflict)}

@@ -77,7 +77,9 @@
 
 <Problem error={pattern.error} />
 {#if pattern.value && chart}
-  {@const { name, ignored, template, levels, first_seen_ms, last_seen_ms, variables, examples } = pattern.value}
+  {const { name, ignored, template, levels, first_seen_ms, last_seen_ms, variables, examples } = $derived(
+    pattern.value,
+  )}
   <section class="stack" aria-label="Pattern" tabindex="-1" {@attach (section) => section.focus()}>
     <div class="row">
       <h2><bdi>{name ?? template}</bdi></h2>

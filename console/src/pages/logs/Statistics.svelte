@@ -65,7 +65,7 @@
 
 <Problem error={statistics.error ?? histogram.error} />
 {#if statistics.value}
-  {@const { backlog, sources, source_count } = statistics.value}
+  {const { backlog, sources, source_count } = $derived(statistics.value)}
   {#if backlog.bytes > backlog.bytes_max}
     <p class="banner bad">
       The backlog is full, so the project refuses lines. Check that a worker runs and that the memory has room.
@@ -73,7 +73,7 @@
   {/if}
   <Facts tiles facts={facts(statistics.value)} />
   {#if histogram.value}
-    {@const { buckets, step_ms, total } = histogram.value}
+    {const { buckets, step_ms, total } = $derived(histogram.value)}
     <Chart
       title="Records per {duration(step_ms)} in the last hour"
       lines={['records']}

@@ -63,7 +63,7 @@
 <div class="columns">
   <Form submit="Call" danger={tool.annotations.destructiveHint} run={submit}>
     {#each Object.entries(properties).filter(([name]) => name !== 'tier') as [name, argument] (name)}
-      {@const { type, description } = argument}
+      {const { type, description } = $derived(argument)}
       <Field
         {name}
         label={required.includes(name) ? `${name} (required)` : name}
@@ -83,8 +83,8 @@
     />
   </Form>
   {#if last}
-    {@const { given, text, meta, cursor, link } = last}
-    {@const { 'io.synap/tokens': tokens, 'io.synap/budget': budget } = meta}
+    {const { given, text, meta, cursor, link } = $derived(last)}
+    {const { 'io.synap/tokens': tokens, 'io.synap/budget': budget } = $derived(meta)}
     <section class="stack" aria-label="Result" tabindex="-1" {@attach (result) => result.focus()}>
       <div>
         <h3>{count(tokens)} of {count(budget)} tokens, tier {meta['io.synap/tier']}</h3>
@@ -100,7 +100,7 @@
   {/if}
 </div>
 {#if asking}
-  {@const given = asking}
+  {const given = $derived(asking)}
   <Dialog label="Call {tool.name}" onclose={() => (asking = undefined)}>
     <h2>Call {tool.name}</h2>
     <Form submit="Call" danger run={() => call(given)} oncancel={() => (asking = undefined)}>

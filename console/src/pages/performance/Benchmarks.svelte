@@ -85,7 +85,7 @@
 </div>
 <Problem error={runs.error ?? shown?.error} />
 {#if shown}
-  {@const { id } = shown}
+  {const { id } = $derived(shown)}
   <div class="row">
     <h2>Run of {second(shown.started_ms)}</h2>
     {@render status(shown)}

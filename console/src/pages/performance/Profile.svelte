@@ -44,7 +44,7 @@
   {note || 'A profile shows where this server spends its time. Record it under load.'}
 </p>
 {#if profile}
-  {@const page = profile.flame_graph}
+  {const page = $derived(profile.flame_graph)}
   <div class="row"><Action label="Save the flame graph" primary run={() => saveAs(page, 'profile.html')} /></div>
   <Table label="Methods" rows={profile.methods} {columns} key={(row) => row.method} empty="The server was idle." />
 {/if}

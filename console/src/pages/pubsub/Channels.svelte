@@ -29,7 +29,7 @@
 <div class="row">
   <Filter label="Filter by name" />
   {#if poll.value}
-    {@const { channels, total } = poll.value}
+    {const { channels, total } = $derived(poll.value)}
     <span class="muted">
       {channels.length < total ? `The first ${count(channels.length)} of ` : ''}{plural(total, 'channel')}.
       Subscriptions to patterns are not listed.

@@ -78,8 +78,8 @@
 <Detail title="Message {id}" onclose={close}>
   <Problem error={poll.error} />
   {#if poll.value}
-    {@const { state, due_ms, history = [] } = poll.value}
-    {@const job = jobType && jobOf(poll.value)}
+    {const { state, due_ms, history = [] } = $derived(poll.value)}
+    {const job = $derived(jobType && jobOf(poll.value))}
     {#if state === 'dead'}
       <div class="row">
         <Action primary label="Redrive" title="Redrive message {id}" run={redrive} />

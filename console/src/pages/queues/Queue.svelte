@@ -145,7 +145,7 @@
 </Heading>
 <Problem error={poll.error} />
 {#if stats}
-  {@const { paused, max_depth, max_bytes, overflow } = stats.settings}
+  {const { paused, max_depth, max_bytes, overflow } = $derived(stats.settings)}
   {#if paused}<p class="banner warn">The queue is paused: it accepts messages, and delivers none.</p>{/if}
   {#if (max_depth && stats.depth >= Number(max_depth)) || (max_bytes && stats.bytes >= Number(max_bytes))}
     <p class="banner bad">

@@ -73,8 +73,8 @@
   have passed. To only look at messages, use <a href={link('queues', { name: queue })}>Messages</a>.
 </p>
 {#if held}
-  {@const delivery = held}
-  {@const { message_id: id, delivery_count, max_deliveries, lease_deadline_ms } = delivery}
+  {const delivery = $derived(held)}
+  {const { message_id: id, delivery_count, max_deliveries, lease_deadline_ms } = $derived(delivery)}
   <section class="card stack" aria-label="Message {id}">
     <h2 tabindex="-1" {@attach (heading) => heading.focus()}>Message {id}</h2>
     <Content

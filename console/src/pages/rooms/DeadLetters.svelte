@@ -67,7 +67,7 @@
 
 <Problem error={dead.error ?? progress.error} />
 {#if progress.value?.active || progress.value?.halted}
-  {@const { halted, redriven, died_again } = progress.value}
+  {const { halted, redriven, died_again } = $derived(progress.value)}
   <div class="banner row {halted ? 'bad' : 'muted'}">
     {halted ? 'The redrive stopped automatically, because its events fail again' : 'A redrive is running'}: {count(
       redriven,
@@ -113,7 +113,7 @@
 />
 <Cut list={dead.value} advice="Redrive all and Delete all also cover the others." />
 {#if chosen}
-  {@const { offset, history, last_error } = chosen}
+  {const { offset, history, last_error } = $derived(chosen)}
   <Detail title="Dead letter {offset}" onclose={() => route.replace({ letter: undefined })}>
     <div class="row">
       <a href={eventLink({ room, offset })}>Show the event</a>

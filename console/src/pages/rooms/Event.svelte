@@ -36,7 +36,7 @@
 </Heading>
 <Problem error={found.error} />
 {#if found.value}
-  {@const event = found.value}
+  {const event = $derived(found.value)}
   <div class="columns">
     <div class="card"><Facts facts={facts(event)} /></div>
     <div class="card"><Payload label="Data" value={payloadOf(event)} /></div>

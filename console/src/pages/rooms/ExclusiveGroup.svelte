@@ -64,7 +64,7 @@
 </Heading>
 <Problem error={stats.error} />
 {#if stats.value}
-  {@const { topic, room = '', lag, state, generation, strategy } = stats.value}
+  {const { topic, room = '', lag, state, generation, strategy } = $derived(stats.value)}
   {#if lag > 0 && stats.value.members.length === 0}
     <p class="banner warn">The group has unread events and no members. Start a consumer.</p>
   {/if}

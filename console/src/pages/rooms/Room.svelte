@@ -54,7 +54,7 @@
 </Heading>
 <Problem error={info.error ?? bars.error} />
 {#if info.value}
-  {@const { length, first_offset, next_offset, oldest_event_at, epoch } = info.value}
+  {const { length, first_offset, next_offset, oldest_event_at, epoch } = $derived(info.value)}
   <Facts
     tiles
     facts={[

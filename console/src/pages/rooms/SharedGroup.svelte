@@ -50,7 +50,7 @@
 </Heading>
 <Problem error={stats.error} />
 {#if stats.value}
-  {@const { lag, pending, dead_letters, consumers, counts, settings } = stats.value}
+  {const { lag, pending, dead_letters, consumers, counts, settings } = $derived(stats.value)}
   {#if lag > 0 && consumers.length === 0}
     <p class="banner warn">The group has unread events and no members. Start a consumer.</p>
   {/if}

@@ -47,7 +47,7 @@
 </script>
 
 {#if threshold && length}
-  {@const micros = Number(threshold.value)}
+  {const micros = $derived(Number(threshold.value))}
   <div class="row">
     <Change setting={threshold} label="Threshold" ondone={all.refresh} />
     <Change setting={length} label="Length" ondone={all.refresh} />

@@ -60,8 +60,7 @@
 {#snippet status(row: Row)}<span class={row.failed ? 'badge bad' : ''}>{row.status}</span>{/snippet}
 {#snippet bar(row: Row)}
   <div
-    class="bar"
-    class:bad={row.failed}
+    class={['bar', { bad: row.failed }]}
     role="img"
     aria-label={time(row.time_ms)}
     style:margin-left={part(row.time_ms - start)}

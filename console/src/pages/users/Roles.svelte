@@ -14,7 +14,7 @@
 </script>
 
 {#snippet actions(role: Role)}
-  {@const { name } = role}
+  {const { name } = $derived(role)}
   {#if role.built_in}
     <span class="muted">built in</span>
   {:else}

@@ -29,7 +29,7 @@
   <span class="badge {enabled ? 'good' : 'warn'}">{enabled ? 'enabled' : 'disabled'}</span>
 {/snippet}
 {#snippet actions(user: User)}
-  {@const { username } = user}
+  {const { username } = $derived(user)}
   <UserForm {user} roles={known.value ?? []} ondone={all.refresh} />
   <Password {username} label="Password" />
   {#if user.enabled}

@@ -27,9 +27,9 @@
 <div><a href={analysisLink(project)}>All analyses</a></div>
 <Problem error={shown.error ?? progress.error} />
 {#if shown.value}
-  {@const analysis = shown.value}
-  {@const { created_ms, ended_ms, result, error, status } = analysis}
-  {@const state = progress.of(analysis)}
+  {const analysis = $derived(shown.value)}
+  {const { created_ms, ended_ms, result, error, status } = $derived(analysis)}
+  {const state = $derived(progress.of(analysis))}
   <div class="row">
     <h2><bdi>{title(analysis)}</bdi></h2>
     <Status {...state} />

@@ -22,7 +22,7 @@
 <Table label="Bottlenecks" {rows} {columns} key={(row) => row} empty="No message has a duration, such as 12 ms." />
 {#each rows as { template, change_points }, at (at)}
   {#each change_points as { time_ms, before_ms, after_ms } (time_ms)}
-    <p class="banner" class:warn={after_ms > before_ms}>
+    <p class={['banner', { warn: after_ms > before_ms }]}>
       At {second(time_ms)}, <code>{template}</code> went from {duration(before_ms)} to {duration(after_ms)}.
     </p>
   {/each}

@@ -94,7 +94,7 @@
 {/if}
 <Problem error={choices.error ?? comparison.error} />
 {#if comparison.value}
-  {@const { records, classes, appeared, vanished, changed, partial } = comparison.value}
+  {const { records, classes, appeared, vanished, changed, partial } = $derived(comparison.value)}
   {#if partial}<p class="banner warn">This comparison is partial, so changes may be missing.</p>{/if}
   <Facts
     tiles

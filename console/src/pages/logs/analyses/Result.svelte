@@ -131,7 +131,7 @@
     {/each}
   </div>
   {#if part === 'classes'}
-    {@const rows = [...patterns.filter(isError), ...patterns.filter((each) => !isError(each))]}
+    {const rows = $derived([...patterns.filter(isError), ...patterns.filter((each) => !isError(each))])}
     <Table label="Patterns" {rows} {columns} key={(row) => row} empty="No patterns." />
     {#if summary.patterns > rows.length}<p class="muted">
         An analysis keeps the most frequent patterns and errors.

@@ -76,7 +76,7 @@
           <div class="row">
             <Field name="provider_{at}" label="{PLACES[at]} provider" {options} bind:value={slot.name} />
             {#if slot.name}
-              {@const placeholder = modelOf(slot.name)}
+              {const placeholder = $derived(modelOf(slot.name))}
               <Field
                 name="model_{at}"
                 label="{PLACES[at]} model"

@@ -44,7 +44,7 @@
 {@render choices?.()}
 <Problem error={outcome.value?.error} />
 {#if outcome.value?.answer}
-  {@const { limits_reached } = outcome.value.answer}
+  {const { limits_reached } = $derived(outcome.value.answer)}
   {#if limits_reached.length > 0}<p class="banner warn">This result is partial. {limits_reached.join(' ')}</p>{/if}
   {@render children(outcome.value.answer)}
 {:else if !outcome.value}

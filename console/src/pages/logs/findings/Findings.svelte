@@ -43,8 +43,8 @@
 
 <div class="stack" role="list" aria-label="Anomalies">
   {#each findings as finding, at (at)}
-    {@const { kind, level, from_ms, to_ms, score, template, pattern_id, source, session, change } = finding}
-    {@const related = finding.related_pattern_ids.length}
+    {const { kind, level, from_ms, to_ms, score, template, pattern_id, source, session, change } = $derived(finding)}
+    {const related = $derived(finding.related_pattern_ids.length)}
     <div class="card stack" role="listitem">
       <div class="row">
         <strong>{KINDS[kind]}</strong>

@@ -7,6 +7,7 @@
 </script>
 
 <script lang="ts">
+  import { SvelteSet } from 'svelte/reactivity';
   import { duration, plural, second } from '$lib/format';
   import { route } from '$lib/route.svelte';
   import { rangeParameters } from '../range';
@@ -20,7 +21,7 @@
   const BAR_MIN = 3;
   const { sources, start_ms, bucket_ms } = $derived(timeline);
   const buckets = $derived(sources[0]?.counts.length ?? 0);
-  let checked = $state<string[]>([]);
+  const checked = new SvelteSet<string>();
 
   function bars(counts: number[], max: number): string {
     const bar = (each: number, at: number) =>
@@ -36,26 +37,34 @@
   }
 
   function keepChecked() {
-    const reference = checked.find((each) => each === route.get('reference'));
-    route.go(route.with({ sources: checked.join(','), reference }));
+    const kept = sources.map((lane) => lane.source).filter((source) => checked.has(source));
+    const reference = kept.find((each) => each === route.get('reference'));
+    route.go(route.with({ sources: kept.join(','), reference }));
   }
 </script>
 
 <section class="card stack" aria-label="Sources over time">
   <div class="row ends">
     <span class="muted">A bar is {duration(bucket_ms)}; errors are red. Each source has its own scale.</span>
-    {#if checked.length > 0}<button onclick={keepChecked}>Show selected only</button>{/if}
+    {#if sources.some((lane) => checked.has(lane.source))}<button onclick={keepChecked}>Show selected only</button>{/if}
   </div>
   {#each sources as lane (`${lane.project} ${lane.source}`)}
-    {@const name = laneName(lane, project)}
-    {@const shift = timeline.skew_applied ? (lane.skew.offset_ms ?? 0) : 0}
-    {@const [first_ms, last_ms] = [lane.first_ms + shift, lane.last_ms + shift]}
-    {@const max = Math.max(...lane.counts)}
-    {@const errors = lane.errors.reduce((sum, each) => sum + each, 0)}
+    {const name = $derived(laneName(lane, project))}
+    {const shift = $derived(timeline.skew_applied ? (lane.skew.offset_ms ?? 0) : 0)}
+    {const [first_ms, last_ms] = $derived([lane.first_ms + shift, lane.last_ms + shift])}
+    {const max = $derived(Math.max(...lane.counts))}
+    {const errors = $derived(lane.errors.reduce((sum, each) => sum + each, 0))}
     <div>
       <div class="row">
         <label class="row">
-          {#if sources.length > 1}<input type="checkbox" value={lane.source} bind:group={checked} />{/if}
+          {#if sources.length > 1}
+            <input
+              type="checkbox"
+              bind:checked={
+                () => checked.has(lane.source), (on) => (on ? checked.add(lane.source) : checked.delete(lane.source))
+              }
+            />
+          {/if}
           <strong><bdi>{name}</bdi></strong>
         </label>
         <a href={linesLink(lane.project, { source: lane.source })}>{plural(lane.records, 'entry', 'entries')}</a>
@@ -72,7 +81,7 @@
       </svg>
       {#if sources.length > 1}
         <small>
-          <span class:warn={lane.skew.offset_ms}>{clock(lane.skew)}</span>
+          <span class={{ warn: lane.skew.offset_ms }}>{clock(lane.skew)}</span>
           <span class="muted">{lane.skew.explanation}</span>
           {#if lane.skew.method !== 'reference'}
             <a href={route.with({ reference: lane.source })} aria-label="Use as the reference: {name}">

@@ -40,7 +40,7 @@
 </script>
 
 {#snippet party(letter: string, { project: own, source, pattern_id: pattern, template, level }: Party)}
-  {@const name = template ?? (by === 'source' ? source : own)}
+  {const name = $derived(template ?? (by === 'source' ? source : own))}
   <p>
     <strong>{letter}</strong>
     <Level {level} />

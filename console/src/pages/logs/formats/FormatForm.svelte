@@ -136,8 +136,8 @@
   <section class="stack" aria-label="Preview">
     <Problem {error} />
     {#if preview && !error}
-      {@const { entries, matched, formats, without_time, truncated } = preview}
-      {@const total = plural(entries.length, 'entry', 'entries')}
+      {const { entries, matched, formats, without_time, truncated } = $derived(preview)}
+      {const total = $derived(plural(entries.length, 'entry', 'entries'))}
       <Facts
         facts={[
           {

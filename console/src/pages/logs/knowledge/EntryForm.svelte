@@ -72,14 +72,14 @@
       {#if !opened.id}<Field name="id" label="Id" hint="Random if it is empty." bind:value={id} />{/if}
     </div>
     {#if present}
-      {@const theirs = textsOf(present)}
+      {const theirs = $derived(textsOf(present))}
       <section class="card stack" aria-label="The current version">
         <p class="warn">
           {present.updated_by || 'Another user'} has saved version {present.version} at {second(present.updated_ms)}.
           <em>Save anyway</em> replaces only the fields that you have changed.
         </p>
         {#each differing(before, theirs) as name (name)}
-          {@const fate = texts[name] === before[name] ? 'stays' : 'would be replaced'}
+          {const fate = $derived(texts[name] === before[name] ? 'stays' : 'would be replaced')}
           <Passage title="Their {FIELDS[name].toLowerCase()} {fate}" text={theirs[name] || '(empty)'} />
         {/each}
       </section>

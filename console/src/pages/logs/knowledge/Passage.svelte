@@ -6,6 +6,6 @@
 {#if text}
   <div>
     <p class="muted">{title}</p>
-    <p class="lines" class:mono>{text}</p>
+    <p class={['lines', { mono }]}>{text}</p>
   </div>
 {/if}

@@ -21,7 +21,7 @@
 
 <Problem error={found.error} />
 {#if found.value}
-  {@const { suggestions, entries_without_vector: waiting } = found.value}
+  {const { suggestions, entries_without_vector: waiting } = $derived(found.value)}
   {#if waiting > 0}<p class="warn">
       {plural(waiting, 'entry', 'entries')} could not be compared semantically yet.
     </p>{/if}

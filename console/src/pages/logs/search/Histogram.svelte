@@ -35,7 +35,7 @@
 <div class="stack">
   <Problem error={histogram.error} />
   {#if histogram.value}
-    {@const { partial, total } = histogram.value}
+    {const { partial, total } = $derived(histogram.value)}
     <Chart
       title="{partial ? 'At least ' : ''}{plural(total, 'record')}, {duration(stepMs)} per bar"
       lines={['all', 'warn and above', 'error and above']}

@@ -24,7 +24,7 @@
 
 <Problem error={status.error} />
 {#if status.value}
-  {@const { state, records, behind_batches, node_bytes, rebuilt_ms, rebuilt_reason } = status.value}
+  {const { state, records, behind_batches, node_bytes, rebuilt_ms, rebuilt_reason } = $derived(status.value)}
   <p class="muted">
     The index is {state}. It has {plural(records, 'record')} of this project, and {bytes(node_bytes)} for all projects.
     {#if behind_batches > 0}It lacks {plural(behind_batches, 'batch', 'batches')}.{/if}

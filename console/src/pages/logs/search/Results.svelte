@@ -61,7 +61,7 @@
   <p class="banner warn">The search reached its time limit. More records can match.</p>
 {/if}
 {#if first.value}
-  {@const { state, reason, behind_batches, behind_ms } = first.value.metadata.index}
+  {const { state, reason, behind_batches, behind_ms } = $derived(first.value.metadata.index)}
   {#if state !== 'ready' || behind_batches > 0}
     <p class="banner warn">
       The index is {state === 'ready' ? `${duration(behind_ms)} behind` : state}{reason ? ` (${reason})` : ''}, so

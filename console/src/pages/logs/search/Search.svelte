@@ -56,7 +56,7 @@
 {#if filters.length > 0}
   <div class="row" role="group" aria-label="Filters">
     {#each filters as [argument, value] (argument)}
-      {@const text = `${argument.replace('__eq', '').replace('__', ' ')}: ${value}`}
+      {const text = $derived(`${argument.replace('__eq', '').replace('__', ' ')}: ${value}`)}
       <button aria-label="Remove {text}" onclick={() => search({ [parameterOf(argument)]: undefined })}>
         {text} ×
       </button>

@@ -36,7 +36,9 @@
 <div><a href={all}>All tickets</a></div>
 <Problem error={shown.error} />
 {#if shown.value}
-  {@const { title, description, status, severity, author, analysis, created_ms, updated_ms, evidence } = shown.value}
+  {const { title, description, status, severity, author, analysis, created_ms, updated_ms, evidence } = $derived(
+    shown.value,
+  )}
   <div class="row">
     <h2><bdi>{title}</bdi></h2>
     <span class="badge {status === 'resolved' ? 'good' : 'muted'}">{STATUSES[status]}</span>

@@ -21,20 +21,20 @@ public record CheckoutProcessRunner(Path folder) {
     public static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
 
     private static final int MINUTES_MAX = 30;
+    private static final int NODE_MAJOR_MIN = 26;
 
     static CheckoutProcessRunner in(String folder) {
         return new CheckoutProcessRunner(CHECKOUT.resolve(folder));
     }
 
-    /** A folder with its npm packages installed. The test is skipped without a node that Vite supports. */
+    /** A folder with its npm packages installed. The test is skipped without a supported Node.js. */
     public static CheckoutProcessRunner withNode(String folder) throws IOException, InterruptedException {
         require("node");
         require("npm");
         CheckoutProcessRunner script = in(folder);
-        Runtime.Version node =
-                Runtime.Version.parse(script.run("node", "-p", "process.versions.node.replace(/(\\.0)+$/, '')")
-                        .strip());
-        assumeTrue(node.compareTo(Runtime.Version.parse("20.19")) >= 0, "node is older than 20.19");
+        int major = Integer.parseInt(
+                script.run("node", "-p", "process.versions.node.split('.')[0]").strip());
+        assumeTrue(major >= NODE_MAJOR_MIN, "node is older than " + NODE_MAJOR_MIN);
         Path installed = script.folder.resolve("node_modules/.package-lock.json");
         Path wanted = script.folder.resolve("package-lock.json");
         // Another test JVM may need the same folder.

@@ -16,10 +16,9 @@ import java.util.stream.Stream;
 record ShellTranscriptChecker(BashRunner shell, Map<Integer, Integer> ports) {
     private static final Pattern NUMBER = Pattern.compile("\\b[1-9]\\d{3,4}\\b");
     private static final Pattern PROGRAM_START = Pattern.compile("^(node|python3) [\\w-]+\\.(ts|py)\\b");
-    /** redis-cli prints as on a terminal. Node.js 20 needs a flag for WebSockets, and the compiled form of TypeScript. */
+    /** redis-cli prints as on a terminal. */
     private static final String FUNCTIONS = """
         redis-cli() { command redis-cli --no-raw "$@"; }
-        node() { command node --experimental-websocket --no-warnings "${1/%.ts/.js}" "${@:2}"; }
         """;
 
     String withPorts(String text) {
