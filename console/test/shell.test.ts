@@ -57,7 +57,9 @@ describe('a server with accounts', () => {
   let admin: Synap;
 
   beforeAll(async () => {
-    server = await startServer({ env: { SYNAP_AUTH_ADMIN_KEY: KEY, SYNAP_METRICS_PREFIX: 'own_' } });
+    // Under the default fsync policy, a crash skips no offsets.
+    const args = ['--set', 'persistence.fsync=everysec'];
+    server = await startServer({ args, env: { SYNAP_AUTH_ADMIN_KEY: KEY, SYNAP_METRICS_PREFIX: 'own_' } });
     admin = new Synap({ url: server.url, token: KEY });
     const permissions = [{ resource: 'kv:ann:*', actions: ['read', 'write'] }];
     await admin.http('POST', '/auth/users', { body: { username: 'ann', password: PASSWORD, permissions } });
