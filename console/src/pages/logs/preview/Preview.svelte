@@ -45,8 +45,8 @@
 {#if !result}
   <p role="status">Parsing…</p>
 {:else}
-  {@const { entries, isWhole, cutLines, untimedEntries: untimed = 0, failure } = result}
-  {@const lines = entries.reduce((sum, entry) => sum + entry.lines, 0)}
+  {const { entries, isWhole, cutLines, untimedEntries: untimed = 0, failure } = $derived(result)}
+  {const lines = $derived(entries.reduce((sum, entry) => sum + entry.lines, 0))}
   {#if failure}
     <Problem error="{entries.length > 0 ? 'The preview ends early' : 'There is no preview'}: {failure}." />
   {:else if !isWhole}
