@@ -131,7 +131,7 @@ test('an event shows its causes and effects in all rooms', async ({ page }) => {
 
 test('a dead letter of a shared group is found and redriven', async ({ page }) => {
   const place = { room: 'refunds', group: 'billing' };
-  await run('stream.create', place);
+  await run('stream.create', { room: place.room });
   for (const order of [1, 2, 3]) await publish(place.room, { event: 'refund.asked', data: { order } });
   await page.goto('/#/rooms?name=refunds');
   await act(page, 'Create a group', 'Create', { Name: place.group });

@@ -245,10 +245,10 @@ public final class SynapClient implements AutoCloseable {
     /**
      * Executes any command of the server, for commands that have no method in this client. A {@code wait_ms} argument
      * (long polling) counts against the deadline. Cancelling the stage ends that wait; a result that arrives
-     * nevertheless is dropped with a warning. An argument that the server has not read also logs a warning.
+     * nevertheless is dropped with a warning. The server refuses an argument that it does not know.
      */
     public CompletionStage<Value> command(String name, Arguments arguments) {
-        Command command = Command.once(name).listingIgnored();
+        Command command = Command.once(name);
         if (!(arguments.get("wait_ms") instanceof Value.Whole millis && millis.value() > 0)) {
             return caller.call(command, arguments);
         }

@@ -8,7 +8,6 @@ import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -55,10 +54,6 @@ public final class Call<T> extends ResponseFuture<T> {
     /** The threads that are in an undo. Every call checks it, and a ThreadLocal would allocate in each virtual thread. */
     private static final Set<Thread> IN_UNDO = ConcurrentHashMap.newKeySet();
 
-    /** The warnings of ignored arguments so far. Each is logged once. */
-    private static final Set<String> WARNINGS = ConcurrentHashMap.newKeySet();
-
-    private static final int WARNINGS_MAX = 100;
     private static final byte[] NO_TRACE = {};
 
     private final Command command;
@@ -200,16 +195,6 @@ public final class Call<T> extends ResponseFuture<T> {
     private boolean trySettle() {
         return abandonment == null
                 || abandonment.outcome().compareAndExchange(Outcome.OPEN, Outcome.SETTLED) != Outcome.ABANDONED;
-    }
-
-    /** Logs the arguments that the server has not read, if there are any. */
-    public void warnOfIgnored(List<String> names) {
-        if (!names.isEmpty() && WARNINGS.size() < WARNINGS_MAX) {
-            String warning = command + " has ignored the arguments " + String.join(", ", names);
-            if (WARNINGS.add(warning)) {
-                LOG.log(System.Logger.Level.WARNING, warning);
-            }
-        }
     }
 
     /**

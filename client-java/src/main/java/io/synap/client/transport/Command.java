@@ -21,24 +21,17 @@ public final class Command {
     private final boolean fenced;
     private final boolean sessionOptional;
     private final boolean ownWaitLimit;
-    private final boolean listsIgnored;
 
     private Command(String name, Retry retry, boolean ordered) {
         this(name, retry, ordered, /* fenced= */ false, /* sessionOptional= */ false);
     }
 
     private Command(String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional) {
-        this(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ false, /* listsIgnored= */ false);
+        this(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ false);
     }
 
     private Command(
-            String name,
-            Retry retry,
-            boolean ordered,
-            boolean fenced,
-            boolean sessionOptional,
-            boolean ownWaitLimit,
-            boolean listsIgnored) {
+            String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional, boolean ownWaitLimit) {
         this.name = name;
         this.encoded = Frames.command(name);
         this.retry = retry;
@@ -46,7 +39,6 @@ public final class Command {
         this.fenced = fenced;
         this.sessionOptional = sessionOptional;
         this.ownWaitLimit = ownWaitLimit;
-        this.listsIgnored = listsIgnored;
     }
 
     /** Creates a command that is read-only, or safe to retry even after later writes. */
@@ -85,17 +77,7 @@ public final class Command {
 
     /** Returns a copy whose long polls the transport does not limit, because their sender does. */
     public Command withOwnWaitLimit() {
-        return new Command(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ true, listsIgnored);
-    }
-
-    /** Returns a copy whose calls warn of the arguments that the server has not read. */
-    public Command listingIgnored() {
-        return new Command(name, retry, ordered, fenced, sessionOptional, ownWaitLimit, /* listsIgnored= */ true);
-    }
-
-    /** See {@link #listingIgnored}. */
-    public boolean listsIgnored() {
-        return listsIgnored;
+        return new Command(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ true);
     }
 
     boolean hasOwnWaitLimit() {

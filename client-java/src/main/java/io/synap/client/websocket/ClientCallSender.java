@@ -198,7 +198,6 @@ final class ClientCallSender implements Runnable {
             return false;
         }
         Call<?> call = clientCall.call;
-        byte[] durability = call.durability().encoded();
         Frames.request(
                 frame,
                 clientCall.id,
@@ -206,7 +205,7 @@ final class ClientCallSender implements Runnable {
                 clientCall.nextArguments(),
                 clientCall.sequence,
                 call.traceparent(),
-                call.command().listsIgnored() ? Frames.listingIgnored(durability) : durability,
+                call.durability().encoded(),
                 clientCall.nextAttempt(),
                 clientCall.retryId);
         if (call.mayWait() && call.isAbandoned()) {

@@ -13,7 +13,6 @@ import java.net.ProtocolException;
 import java.net.Socket;
 import java.net.URI;
 import java.security.SecureRandom;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,18 +135,12 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void answer(long id, WireValue payload) {
-        answer(id, payload, List.of());
-    }
-
-    @Override
-    public void answer(long id, WireValue payload, List<String> ignored) {
         OutboundClientCall clientCall = inFlight.remove(id);
         if (clientCall == null) {
             return; // The response arrived after the call's deadline.
         }
         owner.answered(clientCall);
         try {
-            clientCall.call.warnOfIgnored(ignored);
             clientCall.call.answered(payload);
         } catch (Throwable e) {
             LOG.log(

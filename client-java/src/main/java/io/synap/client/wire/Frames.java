@@ -4,8 +4,6 @@ import io.synap.client.error.SynapClientException;
 import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Encodes the client's protobuf frames and decodes the server's. A frame carries a batch of requests, or of responses
@@ -15,11 +13,6 @@ public final class Frames {
     /** Receives the contents of a frame in order; arguments are valid only during the call. */
     public interface Receiver {
         void answer(long id, WireValue payload);
-
-        /** A response with the arguments that the server has not read; see {@link #listingIgnored}. */
-        default void answer(long id, WireValue payload, List<String> ignored) {
-            answer(id, payload);
-        }
 
         void failure(long id, SynapClientException reason);
 
@@ -62,15 +55,6 @@ public final class Frames {
             fields.octet(ProtobufTags.REQUEST_REPLICAS_TIMEOUT);
             fields.varint(timeoutMillis);
         }
-        return fields.toArray();
-    }
-
-    /** Adds the request for a list of ignored arguments to the fields from {@link #durability}. */
-    public static byte[] listingIgnored(byte[] durability) {
-        WireWriter fields = new WireWriter(durability.length + 2);
-        fields.raw(durability, 0, durability.length);
-        fields.octet(ProtobufTags.REQUEST_LISTS_IGNORED);
-        fields.varint(1);
         return fields.toArray();
     }
 
@@ -193,7 +177,6 @@ public final class Frames {
         WireValue payload = WireValue.NULL;
         String code = "";
         String error = "";
-        List<String> ignored = List.of();
         while (in.hasMore()) {
             int tag = in.readTag();
             switch (tag) {
@@ -202,15 +185,11 @@ public final class Frames {
                 case ProtobufTags.ANSWER_PAYLOAD -> payload = WireValue.read(in);
                 case ProtobufTags.ANSWER_CODE -> code = in.readString();
                 case ProtobufTags.ANSWER_ERROR -> error = in.readString();
-                case ProtobufTags.ANSWER_IGNORED -> {
-                    ignored = ignored.isEmpty() ? new ArrayList<>() : ignored;
-                    ignored.add(in.readString());
-                }
                 default -> in.skipField(tag);
             }
         }
         if (success) {
-            receiver.answer(id, payload, ignored);
+            receiver.answer(id, payload);
         } else {
             receiver.failure(id, SynapClientException.ofServer(code, error));
         }

@@ -49,6 +49,7 @@ public final class CommandRoute {
     private boolean supportsPreconditions;
     private boolean mutating;
     private boolean allowsCrossSite;
+    private boolean isOfForeignProtocol;
     private boolean superseded;
     private String listField = "";
     private ListOrder listOrder = ListOrder.INDEX;
@@ -72,6 +73,7 @@ public final class CommandRoute {
         copy.supportsPreconditions = supportsPreconditions;
         copy.mutating = mutating;
         copy.allowsCrossSite = allowsCrossSite;
+        copy.isOfForeignProtocol = isOfForeignProtocol;
         copy.superseded = superseded;
         copy.listField = listField;
         copy.listOrder = listOrder;
@@ -192,6 +194,11 @@ public final class CommandRoute {
         return copyWith(route -> route.allowsCrossSite = true);
     }
 
+    /** Marks a route of another product's protocol, whose clients send query parameters that are not declared here. */
+    public CommandRoute ofForeignProtocol() {
+        return copyWith(route -> route.isOfForeignProtocol = true);
+    }
+
     public String method() {
         return method;
     }
@@ -265,15 +272,15 @@ public final class CommandRoute {
     }
 
     /**
-     * Returns the query schema. Routes for log shippers and cross-site links accept undeclared parameters, because such
-     * clients add their own.
+     * Returns the query schema. Routes of foreign protocols and cross-site links accept undeclared parameters, because
+     * such clients add their own.
      */
     public FieldSchema queryOf(CommandSpec command) {
         FieldSchema fields = query;
         if (fields == null) {
             fields = body == Body.NONE || body.isOpaque() ? command.argumentsNotInPath(template) : FieldSchema.NONE;
         }
-        return allowsCrossSite || body.isOpaque() ? fields.allowingUndeclared() : fields;
+        return allowsCrossSite || isOfForeignProtocol ? fields.allowingUndeclared() : fields;
     }
 
     public FieldSchema requestOf(CommandSpec command) {

@@ -2,6 +2,8 @@ package io.synap.protocol.command;
 
 /** A property of a command for which Redis has no {@link RedisCommandFlag}. */
 public enum CommandTrait {
+    /** It can go on after its reply, and then reports its completion to the requester. */
+    REPORTS_COMPLETION,
     /** The command affects its whole domain, so the client needs the permissions on all resource names. */
     ON_ALL_NAMES,
     /** The command is in Redis' category {@code @dangerous}, although it needs no administrator. */

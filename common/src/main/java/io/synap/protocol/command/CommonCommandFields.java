@@ -11,8 +11,6 @@ public final class CommonCommandFields {
     public static final Field CODE = field("code", JsonType.ERROR_CODE, "The stable name of the error.");
     public static final Field ERROR = string("error", "The reason, as a sentence.");
     public static final Field MESSAGE = string("message", "What has happened, as a sentence.");
-    public static final Field IGNORED = Field.array(
-            "ignored", JsonType.STRING, "On an HTTP route: the top-level fields of a batch, which had no effect.");
     public static final Field CREATED = flag("created", "Whether it did not exist before.");
     public static final Field CREATED_AT =
             integer("created_at", "The time of its creation.").withCanonicalName("created_ms");
@@ -25,6 +23,10 @@ public final class CommonCommandFields {
     public static final Field SUBSCRIPTION = string("subscription", "The id of the subscription.");
     public static final Field CREDIT =
             integer("credit", "How many events the server may send.").range(0, Integer.MAX_VALUE);
+    /** The arguments of every command that opens a subscription. */
+    public static final FieldSchema SUBSCRIPTION_OPTIONS = FieldSchema.optional(SUBSCRIPTION, CREDIT);
+
+    public static final Field CLIENT_ID = string("client_id", "The name of the transaction. The client chooses it.");
 
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
     public static final Field LIMIT = integer(

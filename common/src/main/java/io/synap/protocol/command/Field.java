@@ -44,6 +44,13 @@ public record Field(String name, JsonType type, String description, boolean requ
         return field(name, JsonType.mapOf(values), description);
     }
 
+    /** An optional argument that SDKs of the hivellm/synap-compatible API send, and that changes nothing here. */
+    public static Field withoutEffect(String name, JsonType type) {
+        return field(name, type, "Accepted for the hivellm/synap-compatible API; it has no effect.")
+                .optional()
+                .superseded();
+    }
+
     /**
      * Returns a copy that limits an integer's value or a string's length to this inclusive range. The contract test
      * proves that the server enforces the limits.

@@ -3,7 +3,6 @@ package io.synap.protocol.command;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,8 +26,8 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     private final String typeName;
     private final @Nullable Field singleValue;
 
-    /** The field names. Computed lazily, because most of the thousands of schemas never need them. */
-    private volatile @Nullable Set<String> names;
+    /** The fields by name. Computed lazily, because most of the thousands of schemas never need them. */
+    private volatile @Nullable Map<String, Field> fieldsByName;
 
     private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field singleValue) {
         Map<String, Field> byName = new LinkedHashMap<>();
@@ -134,11 +133,21 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     public Set<String> names() {
-        Set<String> cached = names;
+        return fieldsByName().keySet();
+    }
+
+    /** The declared field of this name; null if there is none. */
+    public @Nullable Field find(String name) {
+        return fieldsByName().get(name);
+    }
+
+    private Map<String, Field> fieldsByName() {
+        Map<String, Field> cached = fieldsByName;
         if (cached == null) {
-            cached = Collections.unmodifiableSet(
-                    new LinkedHashSet<>(fields.stream().map(Field::name).toList()));
-            names = cached;
+            Map<String, Field> byName = new LinkedHashMap<>();
+            fields.forEach(field -> byName.put(field.name(), field));
+            cached = Collections.unmodifiableMap(byName);
+            fieldsByName = cached;
         }
         return cached;
     }

@@ -23,9 +23,11 @@ import static io.synap.protocol.table.RespCommandMapping.echo;
 import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
 import static io.synap.protocol.table.RespCommandMapping.option;
+import static io.synap.protocol.table.RespCommandMapping.withoutEffect;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
@@ -68,8 +70,15 @@ final class GeoRespMappings {
             RespArgumentType.NUMBERS.named("by_radius", "The radius and its unit, such as [5,\"km\"].");
     private static final Argument BY_BOX =
             RespArgumentType.NUMBERS.named("by_box", "The width, the height and their unit.");
-    private static final List<Part> SEARCH_OPTIONS =
-            List.of(ifGiven(SORT), option("COUNT", COUNT), word("WITHDIST"), word("WITHHASH"), word("WITHCOORD"));
+    private static final List<Part> SEARCH_OPTIONS = List.of(
+            ifGiven(SORT),
+            option("COUNT", COUNT),
+            word("WITHDIST"),
+            word("WITHHASH"),
+            word("WITHCOORD"),
+            withoutEffect("with_dist", JsonType.BOOLEAN),
+            withoutEffect("with_hash", JsonType.BOOLEAN),
+            withoutEffect("with_coord", JsonType.BOOLEAN));
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("geospatial.geoadd", "GEOADD", KEY, NX, XX, CH, LOCATIONS)

@@ -1,5 +1,9 @@
 package io.synap.protocol.table;
 
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.BOOLEAN;
 import static io.synap.protocol.command.JsonType.STRING;
@@ -8,6 +12,7 @@ import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
 
 import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import java.util.List;
@@ -39,13 +44,24 @@ public enum RespArgumentType {
     /** One of a fixed set of keywords, case-insensitive. True selects the first keyword, and false the second. */
     WORD(STRING),
     /** An object, or a list of {@code {field, value}}. */
-    PAIRS(anyOf(mapOf(ANY), arrayOf(ANY))),
+    PAIRS(anyOf(mapOf(ANY), arrayOf(FieldSchema.of(any("field", "The field."), any("value", "Its value."))))),
     /** A list of {@code {member, score}}, or of members whose scores are in the field {@code scores}. */
     SCORED(arrayOf(ANY)),
     /** A list of {@code {member, lon, lat}}. */
-    LOCATIONS(arrayOf(mapOf(ANY))),
+    LOCATIONS(arrayOf(FieldSchema.of(
+            any("member", "The member."),
+            any("lon", "The longitude in degrees."),
+            any("lat", "The latitude in degrees.")))),
     /** A list of {@code {operation, offset, width, signed, value, increment, overflow}}. */
-    OPERATIONS(arrayOf(mapOf(ANY)));
+    OPERATIONS(arrayOf(FieldSchema.of(
+            string("operation", "get, set or incrby."),
+            integer("offset", "The first bit."),
+            integer("width", "The number of bits."),
+            FieldSchema.optional(
+                    flag("signed", "Whether the integer is signed."),
+                    integer("value", "The value, for set."),
+                    integer("increment", "The amount to add, for incrby."),
+                    string("overflow", "wrap, sat or fail; wrap by default.")))));
 
     private final JsonType json;
 

@@ -37,6 +37,9 @@ public record RespCommandMapping(
     /** A field that controls how other fields are converted, and produces no argument itself. */
     public record Modifier(Argument argument) implements Part {}
 
+    /** A field that is neither read nor sent. */
+    public record Accepted(Field field) implements Part {}
+
     /** Optional arguments, which are sent only if the request has one of their non-key fields. */
     public record OptionalGroup(List<Part> parts) implements Part {}
 
@@ -163,6 +166,11 @@ public record RespCommandMapping(
                 .toList());
     }
 
+    /** Returns a field that is only accepted; see {@link Field#withoutEffect}. */
+    static Part withoutEffect(String name, JsonType type) {
+        return new Accepted(Field.withoutEffect(name, type));
+    }
+
     /** Returns a keyword and its value, which are sent only if the request has the value. */
     static Part option(String keyword, Argument value) {
         return ifGiven(word(keyword), value);
@@ -236,6 +244,11 @@ public record RespCommandMapping(
     public FieldSchema requestSchema() {
         FieldSchema schema =
                 FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
+        for (Part part : steps.getFirst()) {
+            if (part instanceof Accepted(Field field)) {
+                schema = schema.and(field);
+            }
+        }
         boolean blocks =
                 steps.getFirst().getLast() instanceof Word last && last.text().equals(TIMEOUT.text());
         return blocks ? schema.and(CommonCommandFields.WAIT_MS.optional()) : schema;

@@ -7,8 +7,10 @@ import static io.synap.protocol.table.RespCommandMapping.echo;
 import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.lengthOf;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.withoutEffect;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
@@ -19,6 +21,7 @@ final class ScriptRespMappings {
     private static final Argument ARGS = RespArgumentType.VALUES.named("args", "The values of ARGV.");
     private static final Argument SHA1 = RespArgumentType.TEXT.named("sha1", "The SHA-1 of the script.");
 
+    private static final RespCommandMapping.Part TIMEOUT_MS = withoutEffect("timeout_ms", JsonType.INTEGER);
     private static final Result RESULT = RespReplyConversion.VALUE.named("result", "What the script has returned.");
     private static final Result SHA1_RESULT = RespReplyConversion.DIGEST.named("sha1", "The SHA-1 of the script.");
     private static final Argument HASHES = RespArgumentType.VALUES.named("hashes", "The SHA-1 of each script.");
@@ -26,11 +29,11 @@ final class ScriptRespMappings {
             RespReplyConversion.FLAGS.named("exists", "Whether the server knows each script.");
 
     static final List<RespCommandMapping> ALL = List.of(
-            mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
+            mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS), TIMEOUT_MS)
                     .returns(RESULT, SHA1_RESULT)
                     .route(post("/api/v1/scripts/eval"))
                     .route(post("/script/eval").compatible()),
-            mapping("script.evalsha", "EVALSHA", SHA1, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
+            mapping("script.evalsha", "EVALSHA", SHA1, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS), TIMEOUT_MS)
                     .returns(RESULT, echo(SHA1))
                     .route(post("/api/v1/scripts/evalsha"))
                     .route(post("/script/evalsha").compatible()),

@@ -32,9 +32,11 @@ import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.lengthOf;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
 import static io.synap.protocol.table.RespCommandMapping.option;
+import static io.synap.protocol.table.RespCommandMapping.withoutEffect;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
@@ -85,6 +87,7 @@ final class SortedSetRespMappings {
     private static final Part LIMIT_CLAUSE = ifGiven(word("LIMIT"), OFFSET.withDefault("0"), COUNT.withDefault("-1"));
     private static final List<Part> WEIGHTED_KEYS =
             List.of(lengthOf(KEYS), KEYS, option("WEIGHTS", WEIGHTS), option("AGGREGATE", AGGREGATE));
+    private static final RespCommandMapping.Part WITHSCORES_FLAG = withoutEffect("withscores", JsonType.BOOLEAN);
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping(
@@ -134,7 +137,8 @@ final class SortedSetRespMappings {
                             KEY,
                             START.withDefault("0"),
                             STOP.withDefault("-1"),
-                            word("WITHSCORES"))
+                            word("WITHSCORES"),
+                            WITHSCORES_FLAG)
                     .returns(ZRANGE_MEMBERS, echo(KEY))
                     .route(get("/api/v1/sorted-sets/{key}"))
                     .route(get("/sortedset/{key}/zrange").compatible()),
@@ -144,10 +148,19 @@ final class SortedSetRespMappings {
                             KEY,
                             START.withDefault("0"),
                             STOP.withDefault("-1"),
-                            word("WITHSCORES"))
+                            word("WITHSCORES"),
+                            WITHSCORES_FLAG)
                     .returns(ZRANGE_MEMBERS, echo(KEY))
                     .route(get("/sortedset/{key}/zrevrange").compatible()),
-            mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), LIMIT_CLAUSE)
+            mapping(
+                            "sortedset.zrangebyscore",
+                            "ZRANGEBYSCORE",
+                            KEY,
+                            MIN,
+                            MAX,
+                            word("WITHSCORES"),
+                            LIMIT_CLAUSE,
+                            WITHSCORES_FLAG)
                     .returns(ZRANGE_MEMBERS, echo(KEY))
                     .route(get("/api/v1/sorted-sets/{key}/members").paginating("members"))
                     .route(get("/sortedset/{key}/zrangebyscore").compatible()),

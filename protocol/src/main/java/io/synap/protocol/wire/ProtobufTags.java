@@ -25,7 +25,6 @@ public final class ProtobufTags {
     public static final int REQUEST_REPLICAS_TIMEOUT = 8 << 3 | VARINT;
     public static final int REQUEST_ATTEMPT = 9 << 3 | VARINT;
     public static final int REQUEST_RETRY_ID = 10 << 3 | BYTES;
-    public static final int REQUEST_LISTS_IGNORED = 11 << 3 | VARINT;
 
     public static final int ANSWER_ID = 1 << 3 | VARINT;
     public static final int ANSWER_SUCCESS = 2 << 3 | VARINT;
@@ -33,7 +32,6 @@ public final class ProtobufTags {
     public static final int ANSWER_CODE = 4 << 3 | BYTES;
     public static final int ANSWER_ERROR = 5 << 3 | BYTES;
     public static final int ANSWER_REPLICAS = 6 << 3 | VARINT;
-    public static final int ANSWER_IGNORED = 7 << 3 | BYTES;
 
     public static final int EVENT_SUBSCRIPTION = 1 << 3 | BYTES;
     public static final int EVENT_TYPE = 2 << 3 | BYTES;

@@ -175,6 +175,11 @@ public final class ThreeVoterCluster extends TestCluster {
         return reply.path("payload");
     }
 
+    /** The payload of a command of a transaction: a write names the key, and {@code multi} and {@code exec} do not. */
+    public static String transactionPayload(String command, String clientId, String key) {
+        return "{'client_id':'" + clientId + (command.startsWith("transaction.") ? "'}" : "','key':'" + key + "'}");
+    }
+
     public static void assertNext(JsonWebSocketClient socket, String... parts) throws InterruptedException {
         assertThat(socket.next().toString()).contains(parts);
     }

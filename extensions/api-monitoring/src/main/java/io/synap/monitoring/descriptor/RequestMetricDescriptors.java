@@ -20,6 +20,7 @@ import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Spelling.Format;
@@ -181,6 +182,7 @@ public final class RequestMetricDescriptors {
             .route(get("/api/v1/monitor/metrics/status"));
     public static final CommandSpec SUBSCRIBE = ALL.read(
                     "monitor.subscribe", "Subscribes to per-window request metrics.")
+            .takes(WINDOW_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private RequestMetricDescriptors() {}

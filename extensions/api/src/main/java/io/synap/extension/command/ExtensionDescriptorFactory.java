@@ -75,6 +75,7 @@ public final class ExtensionDescriptorFactory {
         return CommandRoute.post(path)
                 .withBody(CommandRoute.Body.BYTES)
                 .produces("application/json", "application/x-protobuf", "text/plain")
+                .ofForeignProtocol()
                 .superseded();
     }
 }

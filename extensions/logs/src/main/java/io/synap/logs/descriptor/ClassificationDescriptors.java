@@ -80,7 +80,7 @@ public final class ClassificationDescriptors {
     public static final CommandSpec GET_RULES_FILE = ALL.read(
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .notCallableByName()
-            .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(BUILT_IN))
+            .takes(optional(BUILT_IN))
             .returns(LogCommandFields.SHIPPER_RESPONSE)
             .route(CommandRoute.get(PROJECT_PATH + "/classes/rules.yaml").produces("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(

@@ -27,6 +27,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -300,6 +301,7 @@ public final class LogAnalysisDescriptors {
             .route(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics").superseded());
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
+            .takes(PROGRESS_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .returns(LogCommandFields.SHIPPER_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
 

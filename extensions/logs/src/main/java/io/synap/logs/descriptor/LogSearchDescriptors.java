@@ -31,6 +31,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -219,10 +220,12 @@ public final class LogSearchDescriptors {
             .returns(DATA, ERROR, SEARCH_METADATA)
             .route(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
+            .takes(PROJECT, TAIL_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .pathVariables(PROJECT)
             .returns(LogCommandFields.SHIPPER_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
     public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .returns(LogCommandFields.SHIPPER_RESPONSE)

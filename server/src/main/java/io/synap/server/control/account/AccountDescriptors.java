@@ -49,7 +49,7 @@ public final class AccountDescriptors {
             "resource",
             "kv, queue, stream, pubsub, logs, replay, sessions, admin or *, and after a colon a pattern of names, such"
                     + " as kv:shop:*.");
-    private static final Field ACTION = string(
+    static final Field ACTION = string(
             "action",
             "watch, read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
     static final Field OLD_PASSWORD =

@@ -26,6 +26,7 @@ final class GrantListJson {
         if (fields.has(name)) {
             for (JsonNode element : fields.array(name, COUNT_MAX)) {
                 JsonObjectReader grant = fields.element(name, element);
+                grant.refuseBoth(AccountDescriptors.ACTION, AccountDescriptors.ACTIONS);
                 List<String> actions =
                         grant.list(grant.has(AccountDescriptors.ACTIONS) ? "actions" : "action", COUNT_MAX);
                 grants.add(PermissionGrant.of(

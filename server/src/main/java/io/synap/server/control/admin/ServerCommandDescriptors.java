@@ -181,9 +181,7 @@ public final class ServerCommandDescriptors {
                     any("payload", "The result of the command; null if it has failed."),
                     string("error", "Why the command has failed.").orNull(),
                     field("code", anyOf(JsonType.ERROR_CODE, JsonType.NULL), "The stable name of the error."),
-                    optional(
-                            array("ignored", STRING, "The fields of the request that the command has not read."),
-                            integer("replicas", "How many replicas have the write, if replicas was asked for.")));
+                    optional(integer("replicas", "How many replicas have the write, if replicas was asked for.")));
 
     public static final CommandRoute PROFILE_ROUTE = CommandRoute.post("/api/v1/profile")
             .query(optional(DURATION_MS, PROFILE_EVENT, COLLAPSED_STACKS))

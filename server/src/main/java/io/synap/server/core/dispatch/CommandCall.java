@@ -2,7 +2,6 @@ package io.synap.server.core.dispatch;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -163,11 +162,10 @@ public interface CommandCall {
         return payload();
     }
 
-    /**
-     * Adds {@code ignored} to the open result object of a batch, if its request has top-level fields besides those that
-     * a batch uses. A command by name needs no such member, because its envelope lists unread fields.
-     */
-    default void listIgnoredFields(Field... used) {}
+    /** Whether unknown arguments were already refused, so that the command's schema does not apply. */
+    default boolean hasCheckedArguments() {
+        return false;
+    }
 
     /** Where the result is written: exactly one JSON value. */
     ResultEncoder out();

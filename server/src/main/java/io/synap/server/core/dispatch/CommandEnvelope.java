@@ -12,8 +12,13 @@ import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.IdempotencySessionId;
@@ -28,10 +33,6 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.ResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +42,6 @@ import org.jspecify.annotations.Nullable;
 public final class CommandEnvelope {
     private static final byte[] SUCCESS_SUFFIX = ",\"error\":null,\"code\":null".getBytes(StandardCharsets.US_ASCII);
     private static final int REQUEST_ID_CHARS_MAX = 256;
-    private static final Set<String> CALLER_ID_FIELDS =
-            Set.of("client_id", "consumer_id", "subscriber_id", "user_id", "request_id");
 
     /** The fields of a request. */
     public static final FieldSchema REQUEST = type(
@@ -74,20 +73,43 @@ public final class CommandEnvelope {
                     DurabilityRequirement.REPLICAS,
                     integer("replicas_timeout_ms", "How long the response waits for replicas.")));
 
-    private static final Set<String> REQUEST_FIELDS = Stream.concat(
-                    REQUEST.names().stream(), Stream.of(RequestTracer.HEADER))
-            .collect(Collectors.toUnmodifiableSet());
+    /** The arguments that {@link #requesterFromArguments} reads. */
+    private static final FieldSchema REQUESTER = optional(
+            string("request_id", "The request in whose room the completion is reported."),
+            string("user_id", "The user in whose room the completion is reported."));
+
+    private static final FieldSchema TRACED_REQUEST =
+            REQUEST.and(string(RequestTracer.HEADER, "The trace context.").optional());
+
+    /** The fields of a request that has its arguments beside them, instead of in a payload. */
+    static final FieldSchema WITHOUT_PAYLOAD =
+            TRACED_REQUEST.without(field -> field.name().equals("payload"));
 
     private CommandEnvelope() {}
 
     /**
-     * Returns the arguments of a request. An unknown field beside them is {@linkplain #ignoredFields ignored} under a
-     * name such as {@code envelope.ttl}.
+     * Returns the arguments of a request.
      *
-     * @throws SynapException INVALID_ARGUMENT if the payload is not an object
+     * @throws SynapException INVALID_ARGUMENT if they are not an object, or if the envelope has an unknown field
      */
     public static JsonObjectReader payload(JsonObjectReader envelope) {
-        return envelope.trackedWithUnknownSiblings("payload", REQUEST_FIELDS, "envelope.");
+        return envelope.allowOnly(TRACED_REQUEST).object("payload");
+    }
+
+    /**
+     * Returns all fields that the payload of a command may have. Besides its arguments, these are the ids of the
+     * requester if it can report its completion, and the {@code client_id} of a transaction. A transaction queues a
+     * write, and has no effect on a read. A command that is neither, such as a publish to a channel, would run outside
+     * of the transaction, and so takes no {@code client_id}.
+     */
+    public static FieldSchema payloadSchema(CommandSpec command) {
+        FieldSchema schema = command.argumentsNotInPath("");
+        if (command.family() == CommandFamily.LOGS || command.has(CommandTrait.REPORTS_COMPLETION)) {
+            schema = schema.and(REQUESTER);
+        }
+        return command.writes() || command.permission() == Permission.READ
+                ? schema.and(CommonCommandFields.CLIENT_ID.optional())
+                : schema;
     }
 
     /** The id that the client gave the request, cut to the limit; null if it gave none. */
@@ -178,26 +200,9 @@ public final class CommandEnvelope {
         out.name("payload");
     }
 
-    /**
-     * Returns the fields of a tracked payload that the command did not read, except the ids of the sender, which SDKs
-     * add to every command.
-     */
-    public static List<String> ignoredFields(JsonObjectReader payload) {
-        List<String> unread = payload.unreadFieldNames();
-        return unread.isEmpty()
-                ? unread
-                : unread.stream()
-                        .filter(name -> !CALLER_ID_FIELDS.contains(name))
-                        .toList();
-    }
-
-    /** Writes everything after the result, with the {@linkplain #ignoredFields ignored fields}. */
-    public static void end(JsonResultEncoder out, JsonObjectReader payload) {
+    /** Writes everything after the result. */
+    public static void end(JsonResultEncoder out) {
         out.raw(SUCCESS_SUFFIX);
-        List<String> ignored = ignoredFields(payload);
-        if (!ignored.isEmpty()) {
-            out.name("ignored").any(ignored);
-        }
         out.endObject();
     }
 
@@ -209,7 +214,7 @@ public final class CommandEnvelope {
     }
 
     /** Adds the envelope to a large result. */
-    public static LargeValueBody wrap(LargeValueBody result, @Nullable String requestId, JsonObjectReader payload) {
+    public static LargeValueBody wrap(LargeValueBody result, @Nullable String requestId) {
         return result.wrappedIn(new LargeValueBody.Frame() {
             @Override
             public void before(ResultEncoder out, boolean text) {
@@ -218,7 +223,7 @@ public final class CommandEnvelope {
 
             @Override
             public void after(ResultEncoder out, boolean text) {
-                end((JsonResultEncoder) out, payload);
+                end((JsonResultEncoder) out);
             }
         });
     }

@@ -2,6 +2,7 @@ package io.synap.server.core.dispatch;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -16,6 +17,8 @@ import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.tracing.RequestTracer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -34,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The registry looks up the command.
  *   <li>{@link #routeAndAdmit} applies backpressure, routes the request, calls {@link AccessControl}, and binds the request to
  *       its idempotency session or fences its earlier attempts.
+ *   <li>A field that the command's descriptor does not declare is refused.
  *   <li>The handler runs on the calling thread and writes the result, unless the command is queued for a transaction.
  *   <li>The scheduler holds the response until the required fsync, Raft commit or replica acknowledgements are done.
  * </ol>
@@ -54,6 +58,7 @@ public final class CommandExecutor {
     private final CommandRegistry registry;
     private final RequestTracer tracer;
     private final DirectRouteResolver directRoutes;
+    private final Map<CommandSpec, FieldSchema> shortCommandSchemas = new HashMap<>();
     private BiPredicate<CommandSpec, CommandCall> transactionInterceptor = (_, _) -> false;
     private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
 
@@ -92,7 +97,7 @@ public final class CommandExecutor {
      * Executes the named command, in an idempotency session if one is given.
      *
      * @param reply the command's reply, which also records its metrics
-     * @throws SynapException UNKNOWN_COMMAND, or an error of {@link #routeAndAdmit}
+     * @throws SynapException UNKNOWN_COMMAND, INVALID_ARGUMENT for an unknown field, or an error of {@link #routeAndAdmit}
      */
     public void execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
         CommandRegistry.Entry command = registry.find(name);
@@ -100,9 +105,14 @@ public final class CommandExecutor {
             throw registry.unknownCommandError(name);
         }
         routeAndAdmit(reply, command.spec(), command.counter(), session);
-        if (!transactionInterceptor.test(command.spec(), call)) {
-            command.handler().handle(call);
+        // A transaction checks the fields of a command that it queues, because a refusal aborts it.
+        if (transactionInterceptor.test(command.spec(), call)) {
+            return;
         }
+        if (!call.hasCheckedArguments()) {
+            var _ = call.payload().allowOnly(command.payloadSchema());
+        }
+        command.handler().handle(call);
     }
 
     /**
@@ -167,7 +177,12 @@ public final class CommandExecutor {
             SubscriptionHandle.Command command,
             @Nullable IdempotencySequencer session,
             CommandCall call) {
-        routeAndAdmit(reply, CommandCatalogue.get(command.name()), registry.counter(command.name()), session);
+        CommandSpec spec = CommandCatalogue.get(command.name());
+        routeAndAdmit(reply, spec, registry.counter(command.name()), session);
+        // The subscription names the resource, and the arguments stand beside the fields of the envelope.
+        var _ = call.payload()
+                .allowOnly(shortCommandSchemas.computeIfAbsent(
+                        spec, _ -> spec.argumentSchema().and(CommandEnvelope.WITHOUT_PAYLOAD)));
         command.handler().handle(call);
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.core.dispatch;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
@@ -20,8 +21,40 @@ import org.jspecify.annotations.Nullable;
 public final class CommandRegistry {
     private static final int SHOWN_CHARS_MAX = 64;
 
-    /** A command with its handler and its counter. */
-    public record Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {}
+    /** A command with its handler and its counter. Confined to the registry's event loop. */
+    public static final class Entry {
+        private final CommandSpec spec;
+        private final CommandHandler handler;
+        private final CommandMetricsRecorder.Counter counter;
+        /** Computed lazily, because most commands never get a request. */
+        private @Nullable FieldSchema payloadSchema;
+
+        private Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {
+            this.spec = spec;
+            this.handler = handler;
+            this.counter = counter;
+        }
+
+        public CommandSpec spec() {
+            return spec;
+        }
+
+        public CommandHandler handler() {
+            return handler;
+        }
+
+        public CommandMetricsRecorder.Counter counter() {
+            return counter;
+        }
+
+        /** See {@link CommandEnvelope#payloadSchema}. */
+        public FieldSchema payloadSchema() {
+            if (payloadSchema == null) {
+                payloadSchema = CommandEnvelope.payloadSchema(spec);
+            }
+            return payloadSchema;
+        }
+    }
 
     private final Map<String, Entry> entries = new HashMap<>();
     private final Map<CommandRoute, CommandHandler> routeHandlers = new HashMap<>();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * effective one is kept, so the backend sees exactly what is published. Confined to one event loop.
  */
 final class PublishHookMessage {
-    private static final List<String> DESTINATION_FIELDS = List.of("room", "name", "topic", "channel");
+    private static final List<String> DESTINATION_FIELDS = List.of("room", "topic", "channel");
 
     private final ObjectNode fields = JsonNodeFactory.instance.objectNode();
     private final PermissionDomain domain;

@@ -14,7 +14,7 @@ public final class SubscriptionHandlers {
         String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
         long amount = IntegerArguments.inRange(call.payload(), CommonCommandFields.CREDIT);
         long totalCredit =
-                subscriptions(call).addCredit(name, amount, call.payload().flag("replace"));
+                subscriptions(call).addCredit(name, amount, call.payload().flag(SubscriptionDescriptors.REPLACE));
         call.out()
                 .beginObject()
                 .name("subscription")

@@ -8,47 +8,26 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.UnknownNameMessages;
 import io.synap.protocol.wire.StrictUtf8;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the fields of a JSON object by name and type. A null field counts as absent, except where any JSON value is
- * allowed. Thread-safe as long as the node does not change, except for a reader from {@link #tracked}, which is
- * confined to one thread.
+ * allowed. Thread-safe as long as the node does not change.
  */
 public final class JsonObjectReader implements RequestParameters {
-    private static final JsonObjectReader NONE = new JsonObjectReader(JsonNodeFactory.instance.objectNode(), null);
-    /** The maximum number of names that {@link #unreadFieldNames} returns. */
-    private static final int UNREAD_NAMES_MAX = 16;
+    private static final JsonObjectReader NONE = new JsonObjectReader(JsonNodeFactory.instance.objectNode());
 
     private final JsonNode node;
-    /**
-     * Maps each field that was read to the readers of its nested objects (an empty list for plain values); null if
-     * reads are not tracked.
-     */
-    private final @Nullable Map<String, List<JsonObjectReader>> readFields;
 
-    /** Names from outside the object, which {@link #unreadFieldNames} lists first. */
-    private final List<String> outerNames;
-
-    private JsonObjectReader(JsonNode node, @Nullable Map<String, List<JsonObjectReader>> readFields) {
-        this(node, readFields, List.of());
-    }
-
-    private JsonObjectReader(
-            JsonNode node, @Nullable Map<String, List<JsonObjectReader>> readFields, List<String> outerNames) {
+    private JsonObjectReader(JsonNode node) {
         this.node = node;
-        this.readFields = readFields;
-        this.outerNames = outerNames;
     }
 
     /**
@@ -57,123 +36,62 @@ public final class JsonObjectReader implements RequestParameters {
      * @throws SynapException INVALID_ARGUMENT if the node is not an object
      */
     public static JsonObjectReader of(@Nullable JsonNode node) {
-        JsonNode object = requireObjectOrNull(node);
-        return object == null ? NONE : new JsonObjectReader(object, null);
-    }
-
-    /**
-     * Like {@link #of}, but tracks reads, so that {@link #unreadFieldNames} can list the unread fields.
-     *
-     * @throws SynapException INVALID_ARGUMENT if the node is not an object
-     */
-    public static JsonObjectReader tracked(@Nullable JsonNode node) {
-        JsonNode object = requireObjectOrNull(node);
-        return object == null ? NONE : new JsonObjectReader(object, new HashMap<>());
-    }
-
-    /**
-     * Returns a {@linkplain #tracked tracked} reader for a nested object. Its unread fields include those of this object
-     * that are not known, with a prefix.
-     */
-    public JsonObjectReader trackedWithUnknownSiblings(String name, Set<String> known, String prefix) {
-        JsonObjectReader nested = tracked(find(name));
-        List<String> unknown = new ArrayList<>(0);
-        for (Iterator<String> names = node.fieldNames(); names.hasNext() && unknown.size() < UNREAD_NAMES_MAX; ) {
-            String sibling = names.next();
-            if (!known.contains(sibling)) {
-                unknown.add(prefix + shorten(sibling));
-            }
-        }
-        return unknown.isEmpty() ? nested : new JsonObjectReader(nested.node, nested.readFields, unknown);
-    }
-
-    private static @Nullable JsonNode requireObjectOrNull(@Nullable JsonNode node) {
         if (node == null || node.isNull() || node.isMissingNode()) {
-            return null;
+            return NONE;
         }
         if (!node.isObject()) {
             throw invalid("a JSON object is expected");
         }
-        return node;
+        return new JsonObjectReader(node);
     }
 
-    /** Returns a reader for a nested object, which tracks reads if this reader does. An absent object has no fields. */
+    /** Returns a reader for a nested object. An absent object has no fields. */
     public JsonObjectReader object(String name) {
-        JsonNode value = find(name);
-        if (readFields == null) {
-            return of(value);
-        }
-        JsonObjectReader fields = tracked(value);
-        readFields.put(name, List.of(fields));
-        return fields;
+        return of(find(name));
     }
 
     /**
-     * Returns a reader for an object in a nested list, which tracks reads if this reader does.
+     * Returns a reader for an object in a nested list.
      *
      * @throws SynapException INVALID_ARGUMENT if the element is not an object
      */
     public JsonObjectReader element(String list, JsonNode element) {
-        if (readFields == null) {
-            return of(element);
+        if (!element.isObject() && !element.isNull()) {
+            throw invalid("a JSON object is expected in field '" + list + "'");
         }
-        JsonObjectReader fields = tracked(element);
-        List<JsonObjectReader> elementReaders = readFields.getOrDefault(list, List.of());
-        if (elementReaders.isEmpty()) {
-            elementReaders = new ArrayList<>();
-            readFields.put(list, elementReaders);
-        }
-        elementReaders.add(fields);
-        return fields;
-    }
-
-    /** The fields that were never read, with names such as "config.depth" for those of nested objects. */
-    public List<String> unreadFieldNames() {
-        if (readFields == null || node.size() == 0) {
-            return outerNames;
-        }
-        Set<String> ignored = new LinkedHashSet<>(outerNames);
-        for (Iterator<String> names = node.fieldNames(); names.hasNext() && ignored.size() < UNREAD_NAMES_MAX; ) {
-            String name = names.next();
-            List<JsonObjectReader> nestedReaders = readFields.get(name);
-            if (nestedReaders == null) {
-                ignored.add(shorten(name));
-                continue;
-            }
-            for (JsonObjectReader nested : nestedReaders) {
-                nested.unreadFieldNames().forEach(inner -> ignored.add(shorten(name) + "." + inner));
-                if (ignored.size() >= UNREAD_NAMES_MAX) {
-                    break;
-                }
-            }
-        }
-        return List.copyOf(ignored);
+        return of(element);
     }
 
     /** Rejects all fields but the allowed ones. The error names the first unknown field. */
     public JsonObjectReader allowOnly(Set<String> allowed) {
-        return allowOnly(allowed, FieldSchema.NONE);
-    }
-
-    /** Rejects fields that the schema does not accept. */
-    public JsonObjectReader allowOnly(FieldSchema schema) {
-        return allowOnly(schema.names(), schema);
-    }
-
-    private JsonObjectReader allowOnly(Set<String> allowed, FieldSchema schema) {
-        allowed.forEach(this::markRead);
-        for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
-            String name = names.next();
-            if (allowed.contains(name)) {
-                continue;
+        for (String name : names()) {
+            if (!allowed.contains(name)) {
+                throw invalid(UnknownNameMessages.ofField(name, allowed));
             }
-            if (!schema.accepts(name)) {
-                throw invalid("unknown field '" + shorten(name) + "'; known are "
-                        + List.copyOf(allowed).stream().sorted().toList());
-            }
-            markRead(name);
         }
         return this;
+    }
+
+    /** Rejects the fields that the schema does not accept, also in nested objects. */
+    public JsonObjectReader allowOnly(FieldSchema schema) {
+        UnknownFieldCheck.check(node, schema);
+        return this;
+    }
+
+    /** Rejects a request that has both fields, because only one of them could take effect. */
+    public void refuseBoth(Field first, Field second) {
+        if (has(first) && has(second)) {
+            throw invalid("'" + first + "' and '" + second + "' exclude each other");
+        }
+    }
+
+    /** Rejects the top-level fields of a batch that only its items can have. */
+    public void refuseBesideBatch(Field batch, FieldSchema itemFields) {
+        for (String name : names()) {
+            if (has(name) && itemFields.accepts(name)) {
+                throw invalid("field '" + name + "' belongs in each item of '" + batch + "'");
+            }
+        }
     }
 
     @Override
@@ -186,15 +104,8 @@ public final class JsonObjectReader implements RequestParameters {
         return node::fieldNames;
     }
 
-    private void markRead(String name) {
-        if (readFields != null) {
-            readFields.putIfAbsent(name, List.of());
-        }
-    }
-
     @Override
     public boolean has(String name) {
-        markRead(name);
         return node.hasNonNull(name);
     }
 
@@ -209,7 +120,6 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** Any JSON value, or null when absent. */
     public @Nullable JsonNode find(String name) {
-        markRead(name);
         return node.get(name);
     }
 

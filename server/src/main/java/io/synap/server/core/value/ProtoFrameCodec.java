@@ -31,13 +31,12 @@ public final class ProtoFrameCodec {
      *
      * @param entries repeated {@code Request.payload}, in the first {@code length} bytes; the caller may reuse the
      *     array
-     * @param isTracked whether the result lists its unread fields
      * @throws SynapException MALFORMED
      */
-    public static JsonObjectReader arguments(byte[] entries, int length, boolean isTracked) {
+    public static JsonObjectReader arguments(byte[] entries, int length) {
         JsonNode tree =
                 new ProtoArgumentParser(new ProtobufReader(entries, 0, length, ProtoFrame.POLICY)).parsePayload();
-        return isTracked ? JsonObjectReader.tracked(tree) : JsonObjectReader.of(tree);
+        return JsonObjectReader.of(tree);
     }
 
     /**

@@ -17,7 +17,6 @@ public final class ProtoRequest {
     private final String command;
     private final long number;
     private long attempt;
-    private boolean listsIgnored;
     private IdempotencySessionId retryId = IdempotencySessionId.NONE;
     private final @Nullable String traceparent;
     private final @Nullable String durability;
@@ -49,7 +48,6 @@ public final class ProtoRequest {
                 case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> parsedTimeoutMillis = in.readVarint();
                 case ProtobufTags.REQUEST_ATTEMPT -> attempt = in.readVarint();
                 case ProtobufTags.REQUEST_RETRY_ID -> retryId = ProtoFrame.id(in.readBytes(), "a retry ID");
-                case ProtobufTags.REQUEST_LISTS_IGNORED -> listsIgnored = in.readVarint() != 0;
                 default -> in.skipField(tag);
             }
         }
@@ -131,9 +129,8 @@ public final class ProtoRequest {
         return parsed;
     }
 
-    /** Tracking costs allocations, so a client asks for it only if its user has written the arguments' names. */
     private JsonObjectReader parsePayload() {
-        return listsIgnored ? JsonObjectReader.tracked(parseTree()) : JsonObjectReader.of(parseTree());
+        return JsonObjectReader.of(parseTree());
     }
 
     /** The request as the client has encoded it. */

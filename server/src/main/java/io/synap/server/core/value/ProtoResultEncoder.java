@@ -133,18 +133,6 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         }
     }
 
-    /** Appends the name of an argument that a successful request has not read. */
-    public void addIgnored(String argument) {
-        if (needsResponseHeader) {
-            byte[] text = argument.getBytes(StandardCharsets.UTF_8);
-            ensureCapacity(1 + VARINT_BYTES_MAX + text.length);
-            put(ProtobufTags.ANSWER_IGNORED);
-            writeVarint(text.length);
-            System.arraycopy(text, 0, bytes, size, text.length);
-            size += text.length;
-        }
-    }
-
     /** Appends bytes that are already encoded. */
     void appendRaw(ByteBuf content) {
         int length = content.readableBytes();

@@ -69,9 +69,10 @@ public final class ChangeFeedDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
 
     static final CommandSpec KV_WATCH = ALL.read("kv.watch", "Subscribes to the changes of a key.")
-            .takes(WATCH_QUERY)
+            .takes(WATCH_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.ON_MEMBER);
     static final CommandSpec KV_UNWATCH = ALL.read("kv.unwatch", "Ends a subscription to a key.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
     static final CommandSpec CHANGES_READ = changes("read", "Reads the change feed, with optional long polling.")
@@ -87,10 +88,11 @@ public final class ChangeFeedDescriptors {
                     .query(optional(
                             FEED_CURSOR, FAMILY, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS)));
     static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the change feed.")
-            .takes(FEED_QUERY)
+            .takes(FEED_QUERY, optional(FAMILIES), CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.ON_LEADER)
             .with(CommandTrait.ON_MEMBER);
     static final CommandSpec CHANGES_UNSUBSCRIBE = changes("unsubscribe", "Ends a subscription to changes.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
 

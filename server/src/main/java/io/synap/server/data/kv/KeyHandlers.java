@@ -62,8 +62,7 @@ final class KeyHandlers {
     private void delete(CommandCall call) {
         adapter.readKey(call);
         // A version of -1 deletes unconditionally.
-        long version =
-                call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
+        long version = call.arguments().integer(KvFields.DEL_IF_VERSION, -1);
         ResultEncoder out = call.out().beginObject();
         out.name("deleted").flag(adapter.delete(version, /* returnOld= */ false));
         ValueJsonCodec.writeKey(out, adapter.key);

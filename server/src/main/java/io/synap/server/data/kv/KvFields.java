@@ -6,7 +6,6 @@ import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
-import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.ofValue;
@@ -47,8 +46,12 @@ final class KvFields {
     static final Field AT =
             integer("at", "The time of expiry, in seconds since 1970.").superseded();
     static final Field AT_MS = integer("at_ms", "The time of expiry.").superseded();
-    static final Field EXPIRY = map(
-                    "expiry", JsonType.ANY, "The expiry in the form of the hivellm/synap-compatible API.")
+    static final Field EXPIRY = field(
+                    "expiry",
+                    FieldSchema.of(
+                            string("type", "seconds, milliseconds, unix_seconds or unix_milliseconds."),
+                            integer("value", "The TTL or the time of expiry, in that unit.")),
+                    "The expiry in the form of the hivellm/synap-compatible API.")
             .superseded();
     static final Field NX = flag("nx", "Only if the key is absent.");
     static final Field XX = flag("xx", "Only if the key exists.");
@@ -124,15 +127,16 @@ final class KvFields {
             NEW_VALUE, EXPIRY_ARGUMENTS, optional(EXPIRY, NX, XX, KEEP_TTL, KEEP_TTL_ALIAS, RETURN_OLD, IF_VERSION));
 
     /** One element of {@link #PAIRS}. */
-    private static final FieldSchema PAIRS_ELEMENT = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
+    private static final FieldSchema PAIRS_ELEMENT = type("KeyPair", KEY, NEW_VALUE, EXPIRY_ARGUMENTS);
 
     static final Field PAIRS = field(
             "pairs",
             anyOf(mapOf(JsonType.ANY), arrayOf(PAIRS_ELEMENT), arrayOf(arrayOf(JsonType.ANY))),
             "The values by their keys, or a list of pairs.");
 
-    /** A single key with its value and all forms of expiry. */
-    static final FieldSchema KEY_VALUE_WITH_EXPIRY = FieldSchema.of(KEY, NEW_VALUE, EXPIRY_ARGUMENTS);
+    /** One pair in the place of {@link #PAIRS}, as SDKs of the hivellm/synap-compatible API send it. */
+    static final FieldSchema SINGLE_PAIR =
+            optional(KEY.about("One key, instead of pairs."), NEW_VALUE).map(Field::superseded);
 
     /** The object form of a value in the hivellm/synap-compatible API. */
     private static final FieldSchema COMPATIBLE_API_VALUE = type(

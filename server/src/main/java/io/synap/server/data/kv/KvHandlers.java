@@ -130,6 +130,7 @@ final class KvHandlers {
     private void increment(CommandCall call, boolean isDecrement) {
         adapter.readKey(call);
         JsonObjectReader payload = call.payload();
+        payload.refuseBoth(KvFields.AMOUNT, KvFields.DELTA);
         // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
         long amount = payload.integer(payload.has(KvFields.AMOUNT) ? KvFields.AMOUNT : KvFields.DELTA, 1);
         if (isDecrement && amount == Long.MIN_VALUE) {
@@ -211,6 +212,7 @@ final class KvHandlers {
     }
 
     private void multiSet(CommandCall call, boolean onlyIfAllAbsent) {
+        KvFields.SINGLE_PAIR.fields().forEach(field -> call.payload().refuseBoth(KvFields.PAIRS, field));
         // The result is the number of keys set, or -1 if one of them already existed.
         boolean done = multiKey.setPairs(call, call.payload(), onlyIfAllAbsent) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();

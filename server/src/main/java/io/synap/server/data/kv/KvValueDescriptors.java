@@ -92,8 +92,9 @@ public final class KvValueDescriptors {
             .withSummary("Set several keys atomically.")
             .returns(SUCCESS, CommonCommandFields.COUNT);
 
-    static final CommandRoute MSETNX_ROUTE =
-            post("/api/v1/kv/msetnx").withSummary("Set several keys atomically if none of them exists.");
+    static final CommandRoute MSETNX_ROUTE = post("/api/v1/kv/msetnx")
+            .requestBody(PAIRS)
+            .withSummary("Set several keys atomically if none of them exists.");
 
     static final CommandRoute GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
             .withSummary("Return a part of a value. Both ends are included; a negative index counts from the end.")
@@ -167,6 +168,7 @@ public final class KvValueDescriptors {
             .route(MSET_ROUTE);
     static final CommandSpec MSETNX = ALL.write("kv.msetnx", "Sets several keys if none of them exists.")
             .variantOf(MSET)
+            .takes(KvFields.SINGLE_PAIR)
             .onResource(ResourceKind.KEY, PAIRS)
             .withRetrySafety(RetrySafety.IN_SESSION)
             .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)

@@ -1,7 +1,6 @@
 package io.synap.server.data.kv;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.server.core.command.ResourceAccessFilter;
@@ -114,26 +113,13 @@ final class MultiKeyRestHandlers {
     }
 
     private void set(CommandCall call) {
-        int count = multiKey.setPairs(call, validatedPayload(call), /* onlyIfAllAbsent= */ false);
+        int count = multiKey.setPairs(call, call.payload(), /* onlyIfAllAbsent= */ false);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("count").number(count).endObject();
     }
 
     private void setIfAbsent(CommandCall call) {
-        boolean done = multiKey.setPairs(call, validatedPayload(call), /* onlyIfAllAbsent= */ true) >= 0;
+        boolean done = multiKey.setPairs(call, call.payload(), /* onlyIfAllAbsent= */ true) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
-    }
-
-    /** Returns the payload after a check of the fields in its pairs. */
-    private static JsonObjectReader validatedPayload(CommandCall call) {
-        JsonObjectReader fields = call.payload();
-        if (fields.requireNode(KvFields.PAIRS) instanceof ArrayNode pairs) {
-            for (JsonNode pair : pairs) {
-                if (pair.isObject()) {
-                    JsonObjectReader.of(pair).allowOnly(KvFields.KEY_VALUE_WITH_EXPIRY);
-                }
-            }
-        }
-        return fields;
     }
 }

@@ -23,6 +23,7 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -46,6 +47,7 @@ public final class PubSubDescriptors {
     static final Field CHANNEL = string("channel", "The name of the channel.");
     static final Field SUBSCRIBER_ID = string("subscriber_id", "The name of the subscriber.");
     static final Field TOPICS = array("topics", STRING, "Channels or patterns.");
+    static final Field CHANNELS = TOPICS.named("channels");
     static final Field MATCH = string("match", "Only channels that match this pattern.");
     static final Field GROUP = string("group", "Subscribers with the same group share the messages.");
     static final Field POLICY =
@@ -86,7 +88,10 @@ public final class PubSubDescriptors {
 
     static final CommandSpec PUBLISH = ALL.declare(
                     Permission.WRITE, "pubsub.publish", "Publishes a message to the subscribers of a channel.")
-            .takes(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA))
+            .takes(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA, CHANNEL.about("The same as topic.")))
+            .takes(
+                    Field.withoutEffect("priority", JsonType.INTEGER),
+                    Field.withoutEffect("headers", JsonType.mapOf(STRING)))
             .returns(
                     string("message_id", "The id of the message."),
                     optional(TOPIC),
@@ -97,8 +102,13 @@ public final class PubSubDescriptors {
             .route(CommandRoute.post("/api/v1/channels/{channel}/messages")
                     .withSummary("Publish a message to the current subscribers of a channel.")
                     .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
-            .route(CommandRoute.post("/pubsub/{topic}/publish").compatible());
+            .route(CommandRoute.post("/pubsub/{topic}/publish")
+                    .compatible()
+                    .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)));
     static final CommandSpec SUBSCRIBE = ALL.declare(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
+            .takes(
+                    optional(CHANNELS, TOPICS, GROUP, POLICY, BUFFER, SUBSCRIBER_ID),
+                    CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .needs(Permission.WATCH)
             .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
@@ -106,9 +116,10 @@ public final class PubSubDescriptors {
             .route(CommandRoute.post("/pubsub/subscribe")
                     .compatible()
                     .withSummary("Register a subscriber, which receives nothing without a connection.")
-                    .requestBody(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
+                    .requestBody(optional(TOPICS, CHANNELS, SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.declare(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
+            .takes(optional(CommonCommandFields.SUBSCRIPTION, CHANNELS, TOPICS, SUBSCRIBER_ID))
             .needs(Permission.WATCH)
             .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
@@ -143,6 +154,7 @@ public final class PubSubDescriptors {
             .route(CommandRoute.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.declare(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
+            .takes(CHANNEL.about("The same as topic.").optional())
             .needs(Permission.WATCH)
             .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."), MISSING_GROUPS)
             .onResource(ResourceKind.CHANNEL, TOPIC)
@@ -150,9 +162,10 @@ public final class PubSubDescriptors {
             .route(CommandRoute.get("/api/v1/channels/{channel}")
                     .withSummary("Return the number of subscriptions to a channel by its name.")
                     .query(FieldSchema.NONE))
-            .route(CommandRoute.get("/pubsub/{topic}/info").compatible());
+            .route(CommandRoute.get("/pubsub/{topic}/info").compatible().query(FieldSchema.NONE));
     static final CommandSpec STATS = ALL.declare(
                     Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
+            .takes(Field.withoutEffect("topic", STRING))
             .returns(
                     integer("total_topics", "The number of subscribed channels, excluding patterns."),
                     integer("total_subscribers", "The number of subscriptions."),

@@ -72,6 +72,7 @@ final class PubSubHandlers {
         pubSub.ensureSubscribersKnown();
         // Read the channel name from the first path variable, or from either field.
         call.name(0, channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
+        call.payload().refuseBoth(PubSubDescriptors.PAYLOAD, PubSubDescriptors.DATA);
         JsonObjectReader fields = call.authorizer().authorizePublish(call, channel, _ -> false);
         byte[] name = requireChannelName(call);
         JsonNode value = fields.find(PubSubDescriptors.PAYLOAD);

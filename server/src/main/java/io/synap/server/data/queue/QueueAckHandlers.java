@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.QueueOperationCodec;
@@ -161,6 +162,11 @@ final class QueueAckHandlers {
     private void settle(CommandCall call) {
         Consumer<DeliveryReceiptParser> addItem =
                 parsed -> adapter.queueService().addDelivery(parsed.id(), parsed.delivery());
+        call.payload().refuseBoth(DeliveryFields.RECEIPTS, QueueFields.IDS);
+        for (Field single : List.of(DeliveryFields.RECEIPT, QueueFields.MESSAGE_ID)) {
+            call.payload().refuseBoth(single, DeliveryFields.RECEIPTS);
+            call.payload().refuseBoth(single, QueueFields.IDS);
+        }
         String batchField = call.payload().has(DeliveryFields.RECEIPTS) ? "receipts" : "ids";
         if (call.payload().has(batchField)) {
             settleAll(call, batchField, addItem);

@@ -61,6 +61,7 @@ final class QueueAdminHandlers {
     private void createOrUpdate(CommandCall call) {
         adapter.readQueue(call);
         JsonObjectReader payload = call.payload();
+        QueueFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(QueueFields.CONFIG, setting));
         JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
         boolean created =
                 applySettings(settings, payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER);

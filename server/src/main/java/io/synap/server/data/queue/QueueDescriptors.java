@@ -136,7 +136,7 @@ public final class QueueDescriptors {
             .returns(optional(SUCCESS, ITEM_RESULTS)));
 
     private static final FieldSchema PUBLISH_RESPONSE =
-            optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES, CommonCommandFields.IGNORED);
+            optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES);
 
     static final CommandSpec PUBLISH = ON_QUEUE.write("queue.publish", "Adds a message to a queue.")
             .takes(NEW_MESSAGE)
@@ -183,10 +183,11 @@ public final class QueueDescriptors {
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
             .route(CONSUME_ROUTE);
     static final CommandSpec SUBSCRIBE = ON_QUEUE.write("queue.subscribe", "Subscribes to the messages of a queue.")
-            .takes(QueueFields.SUBSCRIPTION_QUERY)
+            .takes(QueueFields.SUBSCRIPTION_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .needs(Permission.READ)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
     static final CommandSpec UNSUBSCRIBE = INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
     static final CommandSpec ACK = ON_DELIVERY
@@ -322,6 +323,7 @@ public final class QueueDescriptors {
                     .withSummary("Return a dead letter with its payload and history.")
                     .query(optional(RESPONSE_PAYLOAD_FORMAT)));
     static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Redrives dead letters.")
+            .with(CommandTrait.REPORTS_COMPLETION)
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
             .returns(optional(

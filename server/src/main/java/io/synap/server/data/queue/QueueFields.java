@@ -35,10 +35,10 @@ final class QueueFields {
             "A string is stored as its text, an array of integers from 0 to 255 as those bytes, other JSON as its"
                     + " text.");
     static final Field PAYLOAD_TYPE = string(
-            "type",
-            "If set to json, every payload is stored as JSON text, even a string or an array of integers. If set to"
-                    + " auto on a message, the batch's json setting does not apply to that message. Other values are"
-                    + " ignored.");
+                    "type",
+                    "If set to json, every payload is stored as JSON text, even a string or an array of integers. If"
+                            + " set to auto on a message, the batch's json setting does not apply to that message.")
+            .oneOf("auto", "json");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
     static final Field HEADERS = map("headers", STRING, "String headers that the server stores with the message.");
     static final Field MAX_RETRIES =
@@ -116,7 +116,6 @@ final class QueueFields {
     static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
     static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
     static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
-    static final Field CONFIG = map("config", ANY, "The settings, in an object of their own.");
     static final Field NX = flag("nx", "Fail if the queue exists.");
     static final Field NAME = QUEUE.named("name");
     static final Field PREVIEW = flag("preview", "Add the start of each payload.");
@@ -185,10 +184,10 @@ final class QueueFields {
     static final Field MESSAGES = array(
             "messages",
             NEW_MESSAGE,
-            "Several messages, each with its own options. Other top-level fields, except type, have no effect.");
+            "Several messages, each with its own options. The only other top-level field is type.");
     static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
-    static final FieldSchema RECEIPT_ARGUMENTS =
-            optional(RECEIPT, RECEIPTS, IDS.about("The same as receipts.").superseded());
+    static final FieldSchema RECEIPT_ARGUMENTS = optional(
+            RECEIPT, MESSAGE_ID, RECEIPTS, IDS.about("The same as receipts.").superseded());
     static final FieldSchema QUEUE_SETTINGS = type(
             "QueueSettings",
             MAX_DEPTH,
@@ -210,6 +209,8 @@ final class QueueFields {
             RATE_MAX,
             RATE_PERIOD_MS);
     static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
+    static final FieldSchema ALL_SETTINGS = optional(QUEUE_SETTINGS, COMPATIBLE_SETTINGS);
+    static final Field CONFIG = field("config", ALL_SETTINGS, "The settings, in an object of their own.");
     static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
             optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE),
             LEASE,

@@ -47,11 +47,11 @@ final class QueuePayloadJsonCodec {
 
     /** Whether the argument {@code type} says that payloads are JSON. */
     static boolean isJson(JsonObjectReader fields, boolean defaultValue) {
-        // Unknown values are ignored, because applications send a "type" field for their own purposes.
         return switch (fields.textOrNull(QueueFields.PAYLOAD_TYPE)) {
             case "auto" -> false;
             case "json" -> true;
-            case null, default -> defaultValue;
+            case null -> defaultValue;
+            default -> throw JsonObjectReader.invalid("'type' must be auto or json");
         };
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.data.queue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that publish messages. Confined to one event loop. */
 final class QueuePublishHandlers {
+    /** The fields of a message for which a batch has no default. */
+    private static final FieldSchema MESSAGE_ONLY = QueueFields.NEW_MESSAGE.except(QueueFields.PAYLOAD_TYPE);
 
     private final QueueServiceAdapter adapter;
     private final CommandLimits limits;
@@ -47,8 +50,9 @@ final class QueuePublishHandlers {
         traceparent = call.traceparent();
         boolean isJson = QueuePayloadJsonCodec.isJson(fields, /* defaultValue= */ false);
         if (batch) {
+            fields.refuseBesideBatch(QueueFields.MESSAGES, MESSAGE_ONLY);
             for (JsonNode element : fields.array(QueueFields.MESSAGES, limits.batchMax())) {
-                JsonObjectReader message = JsonObjectReader.of(element).allowOnly(QueueFields.NEW_MESSAGE);
+                JsonObjectReader message = fields.element(QueueFields.MESSAGES, element);
                 add(message, QueuePayloadJsonCodec.isJson(message, isJson));
             }
         } else {
@@ -66,7 +70,6 @@ final class QueuePublishHandlers {
             write(out, outcome, i);
         }
         out.endArray();
-        call.listIgnoredFields(QueueFields.MESSAGES, QueueFields.PAYLOAD_TYPE);
         out.endObject();
     }
 

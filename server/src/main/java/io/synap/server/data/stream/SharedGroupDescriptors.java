@@ -328,6 +328,7 @@ public final class SharedGroupDescriptors {
             .returns(LAST_DELIVERY, DEATH_REASON, DEAD_LETTERED_AT, LAST_ERROR, HISTORY)
             .route(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Redrives dead letters.")
+            .with(CommandTrait.REPORTS_COMPLETION)
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
             .returns(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))

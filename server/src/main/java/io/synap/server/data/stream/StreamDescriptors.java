@@ -23,6 +23,7 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -151,6 +152,9 @@ public final class StreamDescriptors {
             CREATE_IF_MISSING,
             flag("presence", "For server-sent events: also send joins and leaves."),
             string("member", "For server-sent events: join the room with this name."));
+    private static final FieldSchema PRESENCE_MEMBER = FieldSchema.of(
+            string("member", "The name of the member."),
+            any("info", "The metadata of the member.").optional());
     private static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
     private static final Field APPENDED_EVENTS = array("events", APPENDED_EVENT, "One item for each event.");
     private static final FieldSchema EVENT_FIELD = type(
@@ -210,10 +214,11 @@ public final class StreamDescriptors {
             .withStatus(201)
             .withSummary("Appends an event, or several atomically.")
             .requestBody(NEW_EVENT, optional(EVENTS))
-            .returns(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS, CommonCommandFields.IGNORED));
+            .returns(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 
-    public static final CommandRoute CONFIGURE_ROUTE =
-            CommandRoute.put("/api/v1/streams/{room}").returns(ROOM_INFO);
+    public static final CommandRoute CONFIGURE_ROUTE = CommandRoute.put("/api/v1/streams/{room}")
+            .requestBody(optional(RETENTION, COMPACTION))
+            .returns(ROOM_INFO);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.onResource(ResourceKind.ROOM, ROOM);
@@ -246,7 +251,9 @@ public final class StreamDescriptors {
             .route(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.watch(
                     "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
-            .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
+            .takes(
+                    Field.withoutEffect("subscriber_id", STRING),
+                    optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
             .returns(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
             .redis("SREAD", -4, KeySpec.ONE)
             .pathVariables(SUBSCRIBER)
@@ -294,12 +301,15 @@ public final class StreamDescriptors {
                             EPOCH,
                             OFFSET.about("The offset of the last event received, together with epoch."),
                             CREATE_IF_MISSING.about("Create the room if it does not exist."),
-                            any(
+                            field(
                                     "presence",
+                                    JsonType.anyOf(JsonType.BOOLEAN, PRESENCE_MEMBER),
                                     "True to receive joins and leaves, or an object with member and info to join as"
-                                            + " well.")))
+                                            + " well.")),
+                    CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec UNSUBSCRIBE = ON_ROOM.watch("stream.unsubscribe", "Ends a subscription to a room.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .withMetricLabel("subscribe")
             .with(CommandTrait.ON_MEMBER);
@@ -316,7 +326,7 @@ public final class StreamDescriptors {
             .withMetricLabel("search")
             .route(CommandRoute.get("/api/v1/events/{id}/descendants"));
     public static final CommandSpec CREATE_ROOM = ON_ROOM.configure("stream.create", "Creates a room.")
-            .takes(optional(RETENTION, COMPACTION))
+            .takes(optional(RETENTION, COMPACTION), Field.withoutEffect("max_events", JsonType.INTEGER))
             .returns(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
             .route(CommandRoute.post("/stream/{room}").compatible());

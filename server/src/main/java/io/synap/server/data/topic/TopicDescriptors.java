@@ -8,13 +8,13 @@ import static io.synap.protocol.command.CommonCommandFields.CREATED_AT;
 import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_OFFSET;
@@ -67,9 +67,19 @@ public final class TopicDescriptors {
             .atLeast(1);
     private static final Field REPLICATION_FACTOR =
             integer("replication_factor", "Accepted for the hivellm/synap-compatible API; it has no effect.");
-    public static final Field RETENTION_POLICY =
-            map("retention_policy", ANY, "The retention in the form of the hivellm/synap-compatible API.");
+    public static final Field RETENTION_POLICY = field(
+            "retention_policy",
+            FieldSchema.of(
+                    string("type", "Time, Size, Messages, Combined or Infinite."),
+                    optional(
+                            integer("retention_secs", "The maximum age, for Time and Combined.")
+                                    .superseded(),
+                            integer("max_bytes", "The maximum size, for Size and Combined."),
+                            integer("max_messages", "The maximum number of events, for Messages and Combined."))),
+            "The retention in the form of the hivellm/synap-compatible API.");
     private static final Field GROUP_ID = string("group_id", "The name of the group.");
+    private static final Field GROUP_ALIAS =
+            string("group", "The same as group_id.").optional();
     private static final Field COMMIT_OFFSET = StreamDescriptors.OFFSET.about("The offset of the next event to read.");
     public static final Field RESET_TO =
             string("to", "Set all offsets to the start or to the end.").oneOf("earliest", "latest");
@@ -140,7 +150,7 @@ public final class TopicDescriptors {
     private static final CommandGroup GROUP_FAMILY_COMMANDS = ALL.withFamily(CommandFamily.GROUP);
     private static final CommandGroup SINGLE_GROUP_COMMANDS = GROUP_FAMILY_COMMANDS
             .onResource(ResourceKind.GROUP, GROUP_ID)
-            .withDefaults(command -> command.pathVariables(ROOM));
+            .withDefaults(command -> command.pathVariables(ROOM).takes(GROUP_ALIAS));
 
     public static final CommandSpec TOPIC_CREATE = TOPIC_COMMANDS
             .configure("topic.create", "Creates a topic with its partitions.")
@@ -167,12 +177,7 @@ public final class TopicDescriptors {
                     optional(
                             PARTITION_ID,
                             array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
-            .returns(
-                    TOPIC,
-                    optional(
-                            PARTITION_OFFSET,
-                            array("results", PARTITION_OFFSET, "One item for each event."),
-                            CommonCommandFields.IGNORED))
+            .returns(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
             .withRetrySafety(RetrySafety.IN_SESSION)
             // The shards of a topic do not follow from its name.
             .with(CommandTrait.NOT_IN_TRANSACTION)
@@ -199,10 +204,12 @@ public final class TopicDescriptors {
                     StreamDescriptors.SUBSCRIPTION_START,
                     optional(
                             array("partitions", INTEGER, "Only these partitions; default: all."),
-                            map("cursors", STRING, "The cursor to continue after, by partition number.")))
+                            map("cursors", STRING, "The cursor to continue after, by partition number.")),
+                    CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_UNSUBSCRIBE = TOPIC_COMMANDS
             .watch("topic.unsubscribe", "Ends a subscription to a partition.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_STATS = TOPIC_COMMANDS

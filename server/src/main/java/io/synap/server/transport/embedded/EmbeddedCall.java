@@ -432,9 +432,6 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         removeFromInFlightCount();
         SynapClientException error = failure;
         ProtoResultEncoder output = out;
-        if (error == null && !isForwarded) {
-            call.warnOfIgnored(CommandEnvelope.ignoredFields(payload));
-        }
         if (error != null) {
             call.failed(error);
         } else if (output == null) {

@@ -82,8 +82,7 @@ final class EmbeddedTransport implements Transport {
     private @Nullable JsonObjectReader decodeArgumentsOrFail(Call<?> call) {
         try {
             Arguments encoded = call.arguments();
-            return ProtoFrameCodec.arguments(
-                    encoded.array(), encoded.size(), call.command().listsIgnored());
+            return ProtoFrameCodec.arguments(encoded.array(), encoded.size());
         } catch (SynapException e) {
             call.failed(SynapClientException.ofServer(e.code().name(), String.valueOf(e.getMessage())));
             return null;

@@ -23,7 +23,7 @@ final class RemoteCommandCall extends EmbeddedCall {
                 transport,
                 call,
                 ProtoFrameCodec.arguments(
-                        remote.arguments().toArray(), remote.arguments().length(), /* isTracked= */ false));
+                        remote.arguments().toArray(), remote.arguments().length()));
         this.remote = remote;
         this.output = ProtoResultEncoder.forTranscoding(remote.isBinary());
         setAttempt(remote.attempt());

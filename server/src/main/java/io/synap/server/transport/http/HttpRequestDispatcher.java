@@ -231,7 +231,7 @@ final class HttpRequestDispatcher {
     /** Executes a request on this node. */
     private void readBodyAndRunHandler(HttpServerExchange exchange) {
         try {
-            if (exchange.route().body() == CommandRoute.Body.NONE) {
+            if (exchange.route().body() == CommandRoute.Body.NONE && !isDeleteWithBody(exchange)) {
                 runHandler(exchange);
             } else if (exchange.route().body() == CommandRoute.Body.STREAM) {
                 exchange.body.setStream(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
@@ -242,6 +242,15 @@ final class HttpRequestDispatcher {
         } catch (RuntimeException error) {
             sendError(exchange, error);
         }
+    }
+
+    /** Such a body is read even if the route takes none, because it can hold a condition that must not be dropped. */
+    private static boolean isDeleteWithBody(HttpServerExchange exchange) {
+        if (!exchange.request().method().equals(HttpMethod.DELETE)) {
+            return false;
+        }
+        String length = exchange.header(HeaderNames.CONTENT_LENGTH);
+        return length == null ? exchange.header(HeaderNames.TRANSFER_ENCODING) != null : !length.equals("0");
     }
 
     /** Refuses a request whose request line or headers are too long or invalid. */
@@ -452,6 +461,7 @@ final class HttpRequestDispatcher {
 
     private static boolean isReadAsJson(HttpServerExchange exchange) {
         return exchange.route().body() == CommandRoute.Body.JSON
+                || exchange.route().body() == CommandRoute.Body.NONE
                 || (exchange.route().body() == CommandRoute.Body.RAW
                         && exchange.bodyIsJson()
                         && !exchange.query().flag("raw"));

@@ -206,6 +206,7 @@ public final class HttpRoute {
         RouteHandler checked = exchange -> {
             if (gate == null || gate.test(exchange)) {
                 commands.routeAndAdmit(exchange, spec, counter, null);
+                refuseUnknownFields(exchange);
                 statusHandler.handle(exchange);
             }
         };
@@ -215,6 +216,17 @@ public final class HttpRoute {
         Predicate<HttpServerExchange> condition = alternative.condition();
         RouteHandler alternativeHandler = alternative.route().handler(commands);
         return exchange -> (condition.test(exchange) ? alternativeHandler : checked).handle(exchange);
+    }
+
+    /**
+     * Checks the body before the handler runs, which may not read it at all. A body that is one value, such as a command
+     * envelope, is checked by its handler.
+     */
+    private void refuseUnknownFields(HttpServerExchange exchange) {
+        boolean hasFields = body() == CommandRoute.Body.JSON || body() == CommandRoute.Body.NONE;
+        if (hasFields && exchange.body().length > 0 && request().singleValue() == null) {
+            var _ = exchange.fields();
+        }
     }
 
     /** Wraps a handler to set the route's success status. An error overrides it. */
@@ -237,17 +249,10 @@ public final class HttpRoute {
         return path.matches(requestPath);
     }
 
-    /**
-     * Returns the request's query, translated for the handler. Refuses unknown parameters, unless the dialect ignores
-     * them.
-     */
+    /** Returns the request's query, translated for the handler. Refuses unknown parameters. */
     QueryString validateQuery(HttpServerExchange exchange) {
         QueryString translated = select(exchange).canonical().query(exchange.query());
-        if (dialect() == ApiDialect.REST) {
-            options().check(translated);
-        } else {
-            translated.checkFilters(query());
-        }
+        options().check(translated);
         return translated;
     }
 

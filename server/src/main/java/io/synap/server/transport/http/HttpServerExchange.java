@@ -31,13 +31,10 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.StringJoiner;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,11 +48,6 @@ import org.jspecify.annotations.Nullable;
  * /api/v1/command}, which reports errors in its body with status 200.
  */
 public final class HttpServerExchange extends PendingReply {
-    /** A forwarding member accepts 8 KB of response headers, and proxies often accept 4 KB. */
-    private static final int IGNORED_BYTES_MAX = 1024;
-
-    private static final String IGNORED_SEPARATOR = ", ";
-
     final HttpRequestDispatcher dispatcher;
     private final HttpServerRequest request;
     private final String path;
@@ -132,8 +124,8 @@ public final class HttpServerExchange extends PendingReply {
     @Nullable
     HttpCommandCall call;
 
-    /** The body of a compatible route, which tracks the fields that the handler reads; null if it is not tracked. */
-    private @Nullable JsonObjectReader trackedFields;
+    /** The result of {@link #fields}; null before its first call. */
+    private @Nullable JsonObjectReader fields;
 
     /** Rewrites the command's result before it is sent, as for an MCP tool; null for other requests. */
     @Nullable
@@ -237,32 +229,16 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     /**
-     * Returns the fields of the JSON body, under the names that the handler uses. REST routes refuse unknown fields,
-     * and also accept options from the query. Other routes list unknown fields in the header {@code X-Synap-Ignored}.
+     * Returns the fields of the JSON body, under the names that the handler uses, with the options from the query.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the body has an unknown field
      */
     public JsonObjectReader fields() {
-        if (trackedFields != null) {
-            return trackedFields;
+        if (fields == null) {
+            JsonNode object = body.size() == 0 ? null : route().canonical().body(json());
+            fields = route().options().merge(query(), JsonObjectReader.of(object));
         }
-        JsonNode fields = body.size() == 0 ? null : route().canonical().body(json());
-        if (dialect() == ApiDialect.REST) {
-            return route().options().merge(query(), JsonObjectReader.of(fields));
-        }
-        if (fields == null || hasOnlyDeclaredScalars(fields)) {
-            // No field can be unknown, so the usual request does not pay for tracking.
-            return JsonObjectReader.of(fields);
-        }
-        trackedFields = JsonObjectReader.tracked(fields);
-        return trackedFields;
-    }
-
-    private boolean hasOnlyDeclaredScalars(JsonNode fields) {
-        for (Map.Entry<String, JsonNode> field : fields.properties()) {
-            if (field.getValue().isContainerNode() || !route().request().names().contains(field.getKey())) {
-                return false;
-            }
-        }
-        return true;
+        return fields;
     }
 
     @Override
@@ -534,24 +510,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Sends the response once the write-ahead log is durable up to this position; 0 sends it immediately. */
     @Override
     protected void send(long position) {
-        if (trackedFields != null && status < 400) {
-            addIgnoredHeader(CommandEnvelope.ignoredFields(trackedFields));
-        }
         dispatcher.convertAndSendWhenDurable(this, position);
-    }
-
-    /** Lists the names that fit into the header; the others are left out whole. */
-    private void addIgnoredHeader(List<String> names) {
-        StringJoiner value = new StringJoiner(IGNORED_SEPARATOR);
-        for (String name : names) {
-            String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8);
-            if (value.length() + IGNORED_SEPARATOR.length() + encoded.length() <= IGNORED_BYTES_MAX) {
-                value.add(encoded);
-            }
-        }
-        if (value.length() > 0) {
-            addResponseHeader(HeaderNames.IGNORED, value.toString());
-        }
     }
 
     @Override

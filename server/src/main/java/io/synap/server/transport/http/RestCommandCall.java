@@ -2,18 +2,11 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandRoute;
-import io.synap.protocol.command.CommonCommandFields;
-import io.synap.protocol.command.Field;
-import io.synap.protocol.command.FieldSchema;
-import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
 import java.io.InputStream;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -37,24 +30,6 @@ public final class RestCommandCall extends HttpCommandCall {
     @Override
     public RequestParameters arguments() {
         return exchange.route().body() == CommandRoute.Body.NONE ? exchange.query() : payload();
-    }
-
-    @Override
-    public void listIgnoredFields(Field... used) {
-        JsonObjectReader body = JsonObjectReader.tracked(exchange.json());
-        FieldSchema batch = FieldSchema.of(used);
-        for (String name : batch.names()) {
-            var _ = body.has(name);
-        }
-        Set<String> ignored = new LinkedHashSet<>(CommandEnvelope.ignoredFields(body));
-        // An option of the body can also be in the query.
-        exchange.route().request().names().stream()
-                .filter(name -> !batch.accepts(name) && exchange.query().has(name))
-                .sorted()
-                .forEach(ignored::add);
-        if (!ignored.isEmpty()) {
-            out().name(CommonCommandFields.IGNORED.name()).any(List.copyOf(ignored));
-        }
     }
 
     @Override

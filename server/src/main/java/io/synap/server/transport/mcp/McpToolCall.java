@@ -113,6 +113,12 @@ final class McpToolCall extends ResultTransformingCall {
         return payload;
     }
 
+    /** The tool has checked its own arguments. The payload also has those that only the formatter reads. */
+    @Override
+    public boolean hasCheckedArguments() {
+        return true;
+    }
+
     @Override
     public int pageBytesMax() {
         return PAGE_BYTES_MAX;

@@ -34,7 +34,7 @@ public interface SubprotocolCodec {
         /**
          * The arguments.
          *
-         * @throws SynapException INVALID_ARGUMENT if they are not an object
+         * @throws SynapException INVALID_ARGUMENT if they are not an object, or if the request has an unknown field
          */
         JsonObjectReader payload();
 
@@ -119,7 +119,7 @@ public interface SubprotocolCodec {
     void begin(BufferedResultEncoder out, Request request);
 
     /** Writes the part of the reply envelope that follows a command's result, into the same output. */
-    void end(BufferedResultEncoder out, JsonObjectReader payload);
+    void end(BufferedResultEncoder out);
 
     /**
      * Writes an error reply into an empty output.
@@ -132,7 +132,7 @@ public interface SubprotocolCodec {
     void addReplicaAcks(BufferedResultEncoder out, int count);
 
     /** The reply of a command whose result is a large value. */
-    ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body);
+    ChunkedReply largeReply(Request request, LargeValueBody body);
 
     /**
      * The prefix of each event of a subscription.

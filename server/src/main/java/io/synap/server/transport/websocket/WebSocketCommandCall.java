@@ -393,7 +393,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         durability = request.durability();
         isShortCommand = forPathSubscription && connection.dialect() == ApiDialect.SHORT;
         // A command of the path subscription takes its arguments from the whole message.
-        payload = pathCommand == null ? request.payload() : request.all();
+        payload = forPathSubscription ? request.all() : request.payload();
         payload = resumePosition == null ? payload : resumePosition.applyTo(payload);
         hasSequenceNumber = sequencer != null;
         // The leader serves the path subscription, so its commands must go there too.
@@ -459,7 +459,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     protected void endResult() {
-        connection.codec().end(out(), payload);
+        connection.codec().end(out());
     }
 
     @Override
@@ -470,6 +470,12 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     public JsonObjectReader payload() {
         return payload;
+    }
+
+    /** A resumed subscription was checked when it began, and has a cursor added since. */
+    @Override
+    public boolean hasCheckedArguments() {
+        return resumePosition != null;
     }
 
     @Override
@@ -564,7 +570,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         LargeValueBody body = largeBody();
         connection
                 .pipeline()
-                .sendReply(this, body == null ? null : connection.codec().largeReply(request, payload, body), position);
+                .sendReply(this, body == null ? null : connection.codec().largeReply(request, body), position);
         startSubscription();
         // If the application's backend has refused the client, close the connection after the error reply.
         HookSession hookSession = failure == null ? null : hookSession();

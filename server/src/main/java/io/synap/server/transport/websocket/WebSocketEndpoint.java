@@ -60,6 +60,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final Field LEADER_LOST_PARAMETER = Field.string(
             "leader_lost",
             "If set to 'reply', a failover fails the affected requests instead of closing the connection.");
+    private static final FieldSchema COMMANDS_QUERY = FieldSchema.optional(LEADER_LOST_PARAMETER);
 
     private final Loop loop;
     private final WebSocketCounters metrics;
@@ -129,14 +130,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 new HttpRoute(
                         "server.connect",
                         CommandRoute.get("/ws").withSummary("Commands and subscriptions."),
-                        exchange -> acceptWebSocket(exchange, null, FieldSchema.NONE, /* echo= */ false)));
+                        exchange -> acceptWebSocket(exchange, null, COMMANDS_QUERY, /* echo= */ false)));
         if (settings.echo()) {
             addWithApiPrefixAlias(
                     routes,
                     new HttpRoute(
                             "server.connect",
                             CommandRoute.get("/ws/echo").withSummary("Sends back each message."),
-                            exchange -> acceptWebSocket(exchange, null, FieldSchema.NONE, /* echo= */ true)));
+                            exchange -> acceptWebSocket(exchange, null, COMMANDS_QUERY, /* echo= */ true)));
         }
         for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
             if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
@@ -192,7 +193,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
             throw LimitHitCounter.WEBSOCKET_BUFFERS.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "websocket.buffers_bytes_max is exceeded; retry later"));
         }
-        if (subscriptionRoute != null) {
+        if (subscriptionRoute == null) {
+            exchange.query().check(query);
+        } else {
             SubscriptionPrechecks.ensureServed(exchange, subscriptionRoute);
         }
         SubprotocolCodec chosen =

@@ -125,8 +125,8 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
     }
 
     @Override
-    public void end(BufferedResultEncoder out, JsonObjectReader payload) {
-        CommandEnvelope.end((JsonResultEncoder) out, payload);
+    public void end(BufferedResultEncoder out) {
+        CommandEnvelope.end((JsonResultEncoder) out);
     }
 
     @Override
@@ -140,8 +140,8 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
     }
 
     @Override
-    public ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body) {
-        LargeValueBody enclosed = CommandEnvelope.wrap(body, request.id(), payload);
+    public ChunkedReply largeReply(Request request, LargeValueBody body) {
+        LargeValueBody enclosed = CommandEnvelope.wrap(body, request.id());
         LargeJsonWriter slices = new LargeJsonWriter(enclosed);
         return new ChunkedReply() {
             @Override

@@ -3,7 +3,6 @@ package io.synap.server.transport.websocket;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.oplog.IdempotencySessionId;
-import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotencySequencer;
@@ -119,10 +118,8 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
     }
 
     @Override
-    public void end(BufferedResultEncoder out, JsonObjectReader payload) {
-        for (String argument : CommandEnvelope.ignoredFields(payload)) {
-            ((ProtoResultEncoder) out).addIgnored(argument);
-        }
+    public void end(BufferedResultEncoder out) {
+        // No field of an answer follows its payload.
     }
 
     @Override
@@ -136,7 +133,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
     }
 
     @Override
-    public ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body) {
+    public ChunkedReply largeReply(Request request, LargeValueBody body) {
         LargeProtoWriter large = new LargeProtoWriter(requestId(request), body);
         return new ChunkedReply() {
             @Override

@@ -111,9 +111,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             callConnectHook();
             executor().routeAndAdmit(this, command, counter, null);
         }
-        if (subscriptionRoute.dialect() == ApiDialect.REST) {
-            query.check(querySchema);
-        }
+        query.check(querySchema);
         RetainedHeapLimit.check();
         if (command.has(CommandTrait.LEADER_SUBSCRIPTION)
                 && connection.endpoint().isClusterMember()) {

@@ -3,6 +3,7 @@ package io.synap.server.cluster.forwarding;
 import static io.synap.server.testkit.ThreeVoterCluster.KEY;
 import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
 import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.transactionPayload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -347,31 +348,32 @@ class MemberClientsTest {
     @Test
     void leadershipTransferAbortsOpenTransactionButKeepsConnection() throws Exception {
         List<JsonWebSocketClient> queueing = new ArrayList<>();
-        String step = "{'client_id':'%d','key':'atomic'}";
         for (String member : ThreeVoterCluster.VOTERS) {
-            String payload = step.formatted(queueing.size());
-            queueing.add(cluster.socketAfter(member, "/ws", "transaction.multi", payload));
-            succeeded(queueing.getLast().ask("kv.incr", payload));
+            String id = "c" + queueing.size();
+            queueing.add(cluster.socketAfter(member, "/ws", "transaction.multi", "{'client_id':'" + id + "'}"));
+            succeeded(queueing.getLast().ask("kv.incr", transactionPayload("kv.incr", id, "atomic")));
         }
         JsonWebSocketClient watching =
-                cluster.socketAfter(follower, "/ws", "transaction.watch", "{'client_id':'3','keys':['atomic']}");
+                cluster.socketAfter(follower, "/ws", "transaction.watch", "{'client_id':'c3','keys':['atomic']}");
         queueing.add(watching);
 
         cluster.transferTo(follower);
         cluster.leader();
 
-        assertThat(watching.ask("transaction.multi", step.formatted(3)).toString())
+        assertThat(watching.ask("transaction.multi", "{'client_id':'c3'}").toString())
                 .contains("was discarded");
         for (int i = 0; i < queueing.size(); i++) {
             for (String command : List.of("kv.incr", "transaction.exec")) {
-                assertThat(queueing.get(i).ask(command, step.formatted(i)).toString())
+                assertThat(queueing.get(i)
+                                .ask(command, transactionPayload(command, "c" + i, "atomic"))
+                                .toString())
                         .contains("was discarded");
             }
         }
         cluster.transferTo(leader);
         cluster.leader();
         for (String command : List.of("transaction.multi", "kv.incr", "transaction.exec")) {
-            succeeded(queueing.getFirst().ask(command, step.formatted(0)));
+            succeeded(queueing.getFirst().ask(command, transactionPayload(command, "c0", "atomic")));
         }
         assertThat(cluster.call(leader, "kv.get", "{'key':'atomic'}").asInt()).isOne();
     }

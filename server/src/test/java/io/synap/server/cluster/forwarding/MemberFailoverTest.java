@@ -1,6 +1,7 @@
 package io.synap.server.cluster.forwarding;
 
 import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.transactionPayload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -169,14 +170,13 @@ class MemberFailoverTest {
     @Test
     void linkThatWasStillConnectingAtPromotionDoesNotCloseWebSocketInNextTransfer() throws Exception {
         String third = cluster.followers().getLast();
-        String step = "{'client_id':'promoted','key':'promoted'}";
         FaultProxy proxy = cluster.proxyOf(follower);
         // This write opens the member session, which a forwarding link needs.
         cluster.call(follower, "kv.set", "{'key':'promoted','value':'7'}");
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         int connections = proxy.accepted();
         proxy.stall(FaultProxy.From.SERVER);
-        socket.send("transaction.multi", step);
+        socket.send("transaction.multi", transactionPayload("transaction.multi", "promoted", "promoted"));
         Eventually.until(() -> proxy.accepted() > connections);
         var drain = cluster.request(leader, "POST", "/cluster/drain", "{'to':'" + follower + "'}");
         assertNext(socket, "started");
@@ -186,7 +186,8 @@ class MemberFailoverTest {
         drain.join();
 
         for (String command : List.of("kv.incr", "transaction.exec")) {
-            assertThat(socket.ask(command, step).toString())
+            assertThat(socket.ask(command, transactionPayload(command, "promoted", "promoted"))
+                            .toString())
                     .as(socket.closeReason())
                     .contains("was discarded");
         }
@@ -210,8 +211,8 @@ class MemberFailoverTest {
         try {
             while (!transfers.isDone()) {
                 for (String command : commands) {
-                    sockets.forEach(
-                            each -> each.send(command, "{'client_id':'p" + sockets.indexOf(each) + "','key':'piped'}"));
+                    sockets.forEach(each ->
+                            each.send(command, transactionPayload(command, "p" + sockets.indexOf(each), "piped")));
                 }
                 for (int i = 0; i < sockets.size() * commands.size(); i++) {
                     JsonWebSocketClient socket = sockets.get(i / commands.size());

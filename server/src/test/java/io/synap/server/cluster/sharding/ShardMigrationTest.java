@@ -349,7 +349,7 @@ class ShardMigrationTest {
 
     @Test
     void shardCannotMigrateIfThatWouldSeparateAStreamFromItsConsumerGroup() {
-        String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
+        String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\"}}";
         groups.call(1, "XADD", "spread/1", "*", "n", "1");
         assertThat(groups.post(1, "/consumer-groups/spread", "{\"room\":\"spread/1\"}"))
                 .startsWith("201");

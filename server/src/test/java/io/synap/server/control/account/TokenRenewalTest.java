@@ -316,8 +316,9 @@ class TokenRenewalTest {
         JsonWebSocketClient admin = connect(KEY);
         succeeded(admin.ask("auth.disconnect", "{'username':'jo','issuer':'own'}"));
 
-        var _ = admin.ask("auth.disconnect", "{'username':'kim','issuer':'own','expires_in_seconds':1}");
+        JsonNode shortened = admin.ask("auth.disconnect", "{'username':'kim','issuer':'own','expires_in_seconds':1}");
 
+        assertThat(shortened.path("code").asText()).isEqualTo("INVALID_ARGUMENT");
         assertThat(server.accounts().directory().revocations().entrySet())
                 .filteredOn(record -> !TokenRevocation.isLogout(record.getKey()))
                 .map(record -> record.getValue())

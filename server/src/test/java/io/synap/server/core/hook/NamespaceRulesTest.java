@@ -157,7 +157,7 @@ class NamespaceRulesTest {
                         200, "{'data':" + 10 * call.at("/message/data").asInt() + "}")));
         String key = token(user);
         try (JsonWebSocketClient socket = socket(user)) {
-            var _ = socket.ask("stream.publish", "{'room':'" + chat + "','data':1,'events':[{'data':0}]}");
+            var _ = socket.ask("stream.publish", "{'room':'" + chat + "','data':1}");
             var _ = socket.ask("stream.mpublish", "{'room':'" + chat + "','events':[{'data':2},{'data':3}]}");
             var _ = send(key, "POST", "/api/v1/streams/" + chat + "/events", "{'events':[{'data':4}]}")
                     .ok();
@@ -171,10 +171,15 @@ class NamespaceRulesTest {
                     .ok();
             assertThat(code(socket.ask("stream.publish", "{'room':'" + chat + "','fields':{'data':7}}")))
                     .isEqualTo("INVALID_ARGUMENT");
+            assertThat(send(key, "POST", "/api/v1/streams/" + chat + "/events", "{'key':'k','events':[{'data':8}]}")
+                            .code())
+                    .isEqualTo("INVALID_ARGUMENT");
+            assertThat(code(socket.ask("pubsub.publish", "{'topic':'" + chat + "','payload':8,'data':9}")))
+                    .isEqualTo("INVALID_ARGUMENT");
             assertThat(events(chat).findValuesAsText("data")).containsExactly("10", "20", "30", "40", "50", "60");
 
             var _ = socket.ask("pubsub.subscribe", "{'channels':'" + chat + "'}");
-            var _ = send(key, "POST", "/pubsub/" + chat + "/publish", "{'payload':7,'data':8}")
+            var _ = send(key, "POST", "/pubsub/" + chat + "/publish", "{'payload':7}")
                     .ok();
             assertThat(socket.next().path("payload")).hasToString("70");
         }

@@ -283,14 +283,14 @@ class KnowledgeTest {
     @Test
     void knowledgeBaseImportStoresNoEntryIfAnyEntryIsInvalid() {
         Map.of(
-                        "{'id':'b','title':'B','solutoin':'x'}", "unknown field 'solutoin'",
-                        "{'id':'a','title':'B','cause':'x'}", "an earlier one has the id 'a'",
-                        "7", "an object with an id")
+                        "{'id':'b','title':'B','solutoin':'x'}", "'entries[1].solutoin'; nearest is 'solution'",
+                        "{'id':'a','title':'B','cause':'x'}", "entry 2 of the import: an earlier one has the id 'a'",
+                        "7", "entry 2 of the import: it must be an object with an id")
                 .forEach((bad, message) -> assertThat(base.ask(
                                         "POST /knowledge-import",
                                         "{'entries':[{'id':'a','title':'A','cause':'x'}," + bad + "]}")
                                 .text())
-                        .contains("entry 2 of the import", message));
+                        .contains(message));
         assertThat(listed("")).isEmpty();
     }
 

@@ -106,7 +106,7 @@ class PatternClassificationTest {
 
         assertThat(refused.toString()).startsWith("400").contains("line 4: weight");
         assertThat(list("category=external")).containsExactlyInAnyOrder("call", "the");
-        assertThat(server.get(base + "/classes/rules.yaml?t=1").text()).isEqualTo(yaml);
+        assertThat(server.get(base + "/classes/rules.yaml").text()).isEqualTo(yaml);
         var _ = server.send("PUT", base + "/classes/rules", "{\"rules\":[]}").ok();
         assertThat(list("category=external")).isEmpty();
     }

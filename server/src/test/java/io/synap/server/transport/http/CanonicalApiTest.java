@@ -45,19 +45,6 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void compatibilityRoutesIgnoreUnknownParameters() {
-        server.post("/queue/lenient", "{}").ok();
-        server.post("/queue/lenient/publish?cache__bust=1", "{\"payload\":\"x\",\"type\":\"email\"}")
-                .ok();
-
-        assertThat(server.post("/api/v1/queues/lenient/receive", "{}")
-                        .ok()
-                        .at("/messages/0/payload")
-                        .asText())
-                .isEqualTo("x");
-    }
-
-    @Test
     void queuePublishUsesThePayloadFieldWhenTheMessagesArrayIsEmpty() {
         assertThat(published("{\"payload\":\"one\",\"messages\":[]}")).isEqualTo("one");
     }

@@ -3,26 +3,21 @@ package io.synap.server.transport.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.server.core.dispatch.CommandEnvelope;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /** Compares what commands take and answer with what the catalogue says. Stateless. */
 final class CommandContractChecker {
-    /** What any command may have beside its own arguments. */
-    private static final Set<String> ANYWHERE =
-            Set.of("client_id", "consumer_id", "subscriber_id", "user_id", "request_id", "subscription", "credit");
-
     private CommandContractChecker() {}
 
     /** What differs, each in a sentence; nothing is expected of the result of a command that failed. */
     static List<String> differences(CommandSpec command, JsonNode payload, JsonNode result) {
         List<String> wrong = new ArrayList<>();
-        Set<String> known = new HashSet<>(ANYWHERE);
-        command.resourceArguments().forEach(name -> known.add(name.argument()));
+        FieldSchema known = CommandEnvelope.payloadSchema(command);
         payload.fieldNames().forEachRemaining(name -> {
-            if (!known.contains(name) && !command.argumentSchema().accepts(name)) {
+            if (!known.accepts(name)) {
                 wrong.add(command + " takes " + name);
             }
         });

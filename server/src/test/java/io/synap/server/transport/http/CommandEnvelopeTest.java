@@ -58,7 +58,7 @@ final class CommandEnvelopeTest {
         command("kv.flushall", "{}");
         talk("""
             kv.flushall {}                                            -> {'flushed':0}
-            kv.set {'key':'a','value':'x','ttl':60,'client_id':'c'}   -> {'success':true,'key':'a','written':true,'version':#}
+            kv.set {'key':'a','value':'x','ttl':60}                   -> {'success':true,'key':'a','written':true,'version':#}
             kv.get {'key':'a'}                                        -> 'x'
             kv.get {'key':'a','type':'bytes'}                         -> [120]
             kv.get {'key':'no'}                                       -> null
@@ -111,30 +111,6 @@ final class CommandEnvelopeTest {
             key.renamenx {'source':'l','destination':'m'}             -> KEY_EXISTS
             key.rename {'source':'no','destination':'m'}              -> KEY_NOT_FOUND
             """);
-    }
-
-    /** An unknown field does not fail the command, but is listed in {@code ignored}. */
-    @Test
-    void commandWithUnknownFieldsSucceedsAndItsResponseListsThemAsIgnored() {
-        String done = "200 {'success':true,'request_id':'r','payload':";
-        assertThat(
-                        server.ask(
-                                "POST /api/v1/command",
-                                "{'command':'kv.set','request_id':'r','payload':{'key':'u','value':'v','tttl':7,'client_id':'c'}}"))
-                .startsWith(done)
-                .endsWith(",'error':null,'code':null,'ignored':['tttl']}");
-        assertThat(
-                        server.ask(
-                                "POST /api/v1/command",
-                                "{'command':'queue.create','request_id':'r','payload':{'name':'u','config':{'max_depht':7},'x':1}}"))
-                .startsWith(done)
-                .endsWith(",'error':null,'code':null,'ignored':['config.max_depht','x']}");
-        assertThat(
-                        server.ask(
-                                "POST /api/v1/command",
-                                "{'command':'kv.mset','request_id':'r','payload':{'pairs':[{'key':'u','value':1},{'key':'w','value':1,'tll':7}]}}"))
-                .startsWith(done)
-                .endsWith(",'error':null,'code':null,'ignored':['pairs.tll']}");
     }
 
     /** Clients of the hivellm/synap-compatible API expect a normal response for a missing queue, not an error. */
@@ -227,7 +203,7 @@ final class CommandEnvelopeTest {
 
     @Test
     void commandErrorsReturn200ButMalformedJsonReturns400() {
-        assertThat(server.ask("POST /api/v1/command", "{'command':'kv.gett','payload':{},'more':1}"))
+        assertThat(server.ask("POST /api/v1/command", "{'command':'kv.gett','payload':{}}"))
                 .startsWith("200 {'success':false,'request_id':#")
                 .contains("nearest are kv.get")
                 .endsWith("'code':'UNKNOWN_COMMAND'}");

@@ -174,7 +174,7 @@ public final class CommandSamples {
         pubsub.stats {}
         presence.join {'room':'p','member':'m'}
         presence.list {'room':'p'}
-        presence.leave {'room':'p','member':'m'}
+        presence.leave {'room':'p','subscription':'s'}
         changes.read {}
         client.list {}
         config.show {}

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
  */
 final class CompatibilityRoutesTest {
     private static final String TRANSCRIPT = """
-        POST   {}/kv/set {'key':'a','value':'x','nx':false,'extra':1} -> 200 {'success':true,'key':'a','written':true,'version':#}
+        POST   {}/kv/set {'key':'a','value':'x','nx':false}           -> 200 {'success':true,'key':'a','written':true,'version':#}
         POST   {}/kv/set {'key':'a','value':{'b':1},'get':true}   -> 200 {'success':true,'key':'a','written':true,'version':#,'old_value':'x'}
         POST   {}/kv/set {'key':'a','value':'y','nx':true,'get':true} -> 200 {'success':true,'key':'a','written':false,'version':#,'old_value':{'b':1}}
         GET    {}/kv/get/a                                        -> 200 '{\\'b\\':1}'

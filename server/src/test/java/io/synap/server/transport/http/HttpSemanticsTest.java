@@ -71,7 +71,7 @@ final class HttpSemanticsTest {
     }
 
     private int status(String line, String... headers) {
-        return server.send(line, "x", headers).statusCode();
+        return server.send(line, line.startsWith("DELETE") ? "" : "x", headers).statusCode();
     }
 
     @Test

@@ -53,7 +53,7 @@ final class LateAttemptTest {
         - | queue.publish {'queue':'%','payload':'x'} | queue.create {'queue':'%'} | queue.len {'queue':'%'} | 'depth':0
         queue.create {'queue':'%'} | queue.ack {'queue':'%','receipts':['1-1']} | queue.publish {'queue':'%','payload':'x'}; queue.receive {'queue':'%','consumer':'c'} | queue.stats {'queue':'%'} | 'acked':0
         - | stream.publish {'room':'%','event':'e'} | stream.create {'room':'%'} | stream.consume {'room':'%'} | 'next_offset':0
-        topic.create {'topic':'%','partitions':1}; group.create {'group_id':'%g','topic':'%'} | group.commit {'group_id':'%g','partition_id':0,'offset':1} | topic.publish {'topic':'%','event':'e','partition_id':0}; group.reset {'group_id':'%g','to':'earliest'} | group.offset {'group_id':'%g','partition_id':0} | 'offset':0
+        topic.create {'topic':'%','num_partitions':1}; group.create {'group_id':'%g','topic':'%'} | group.commit {'group_id':'%g','partition_id':0,'offset':1} | topic.publish {'topic':'%','event':'e','partition_id':0}; group.reset {'group_id':'%g','to':'earliest'} | group.offset {'group_id':'%g','partition_id':0} | 'offset':0
         """;
 
     private static final String IDEMPOTENT = """
@@ -63,7 +63,7 @@ final class LateAttemptTest {
         - | kv.getex {'key':'%','ttl':100} | kv.set {'key':'%','value':'v'} | kv.ttl {'key':'%'} | 'ttl':null
         stream.create {'room':'%'} | stream.get_or_create {'room':'%'} | stream.delete {'room':'%'} | stream.stats {'room':'%'} | ROOM_NOT_FOUND
         stream.create {'room':'%'} | stream.group_create {'room':'%','group':'g'} | stream.group_delete {'room':'%','group':'g'} | stream.group {'room':'%','group':'g'} | GROUP_NOT_FOUND
-        topic.create {'topic':'%','partitions':1}; group.create {'group_id':'%','topic':'%'} | group.join {'group_id':'%','member_id':'m'} | group.leave {'group_id':'%','member_id':'m'} | group.heartbeat {'group_id':'%','member_id':'m'} | MEMBER_NOT_FOUND
+        topic.create {'topic':'%','num_partitions':1}; group.create {'group_id':'%','topic':'%'} | group.join {'group_id':'%','member_id':'m'} | group.leave {'group_id':'%','member_id':'m'} | group.heartbeat {'group_id':'%','member_id':'m'} | MEMBER_NOT_FOUND
         """;
 
     private Path folder;
@@ -200,7 +200,8 @@ final class LateAttemptTest {
 
     @Test
     void retryOfASuccessfulOffsetCommitAfterARebalanceGetsAReplyNoLongerCachedError() throws IOException {
-        succeed("topic.create {'topic':'t','partitions':1}; topic.publish {'topic':'t','event':'e','partition_id':0}");
+        succeed("topic.create {'topic':'t','num_partitions':1}; topic.publish"
+                + " {'topic':'t','event':'e','partition_id':0}");
         succeed("group.create {'group_id':'g','topic':'t'}");
         String request = numbered();
         String commit = "group.commit {'group_id':'g','partition_id':0,'offset':1}";

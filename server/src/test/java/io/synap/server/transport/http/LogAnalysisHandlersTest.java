@@ -73,9 +73,7 @@ class LogAnalysisHandlersTest {
     }
 
     private static JsonNode payloadOf(JsonNode envelope) {
-        assertThat(envelope.path("success").asBoolean() && !envelope.has("ignored"))
-                .as(envelope.toString())
-                .isTrue();
+        assertThat(envelope.path("success").asBoolean()).as(envelope.toString()).isTrue();
         return envelope.path("payload");
     }
 
@@ -127,13 +125,14 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void unknownQueryParametersAndBodyFieldsAreRejectedExceptOnLogIngestion() {
+    void unknownQueryParametersAndBodyFieldsAreRejectedExceptInTheProtocolsOfShippers() {
         String path = "/api/v1/projects/" + server.newProject();
 
         assertThat(server.get(path + "/patterns?colour=red").text()).contains("unknown query parameter 'colour'");
         assertThat(server.get(path + "?id__eq=1").text()).contains("unknown query parameter 'id__eq'");
         assertThat(server.send("PUT", path, "{\"project\":\"other\"}").text()).contains("unknown field 'project'");
-        assertThat(server.post(path + "/logs?colour=red&project=other", "a line")
+        assertThat(server.post(path + "/logs?sorce=app", "a line").text()).contains("'sorce'; nearest is 'source'");
+        assertThat(server.post(path + "/_bulk?colour=red&project=other", "{\"index\":{}}\n{\"message\":\"a line\"}\n")
                         .status())
                 .as("shippers add parameters of their own")
                 .isEqualTo(200);

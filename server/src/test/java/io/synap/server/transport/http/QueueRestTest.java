@@ -189,7 +189,7 @@ final class QueueRestTest {
             GET /queue/q/consume/c1?type=text -> 200 {'message_id':'1','receipt':'1-2','payload':'hi','priority':7,'delivery_count':2,'redelivered':true,'retry_count':1,'max_deliveries':2,'max_retries':1,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b'}}
             POST /queue/q/ack {'message_id':'1'}                  -> 200 {'success':true}
             POST /queue/q/ack {'message_id':'1'}                  -> 404 {'error':'no such message '1'','code':'MESSAGE_NOT_FOUND'}
-            POST /queue/q/publish {'payload':[1],'extra':1}       -> 200 {'message_id':'2','duplicate':false}
+            POST /queue/q/publish {'payload':[1]}                 -> 200 {'message_id':'2','duplicate':false}
             POST /queue/q/publish {'payload':[1]}                 -> 200 {'message_id':'3','duplicate':false}
             POST /queue/q/publish {'payload':[1]}                 -> 507 {'error':'the queue is full','code':'QUEUE_FULL'}
             GET /queue/q/consume/c1                               -> 200 {'message_id':'2','receipt':'2-1','payload':[1],'priority':5,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}
@@ -300,7 +300,7 @@ final class QueueRestTest {
     @Test
     void nackThroughTheCompatibilityApiMovesTheMessageToTheBackOfTheQueue() {
         command("queue.create", "{'queue':'n','fairness_every':0}");
-        command("queue.publish", "{'queue':'n','messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
+        command("queue.mpublish", "{'queue':'n','messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
         command("queue.consume", "{'queue':'n','consumer_id':'c'}");
         command("queue.nack", "{'queue':'n','message_id':'1','requeue':true,'delay_secs':0}");
         assertThat(ask("GET /queue/n/consume/c", "")).contains("'message_id':'2'");

@@ -19,7 +19,7 @@ final class StreamCompatibilityApiTest {
         POST   {}/stream/s {}                             -> 409 {'error':'the room already exists','code':'ROOM_EXISTS'}
         PUT    {}/stream/s {}                             -> 200 {'success':true,'room':'s','created':false}
         PUT    {}/stream/t                                -> 200 {'success':true,'room':'t','created':true}
-        POST   {}/stream/s/publish {'event':'e','data':[72,105],'extra':1} -> 200 {'id':'s:#:0','stream_id':'#-#','offset':0,'room':'s'}
+        POST   {}/stream/s/publish {'event':'e','data':[72,105]} -> 200 {'id':'s:#:0','stream_id':'#-#','offset':0,'room':'s'}
         POST   {}/stream/s/publish {'event':'e','data':{'a':1}} -> 200 {'id':'s:#:1','stream_id':'#-#','offset':1,'room':'s'}
         POST   {}/stream/no/publish {'event':'e','data':[1]} -> 404 {'error':'no such room 'no'','code':'ROOM_NOT_FOUND'}
         GET    {}/stream/s/consume/me?from_offset=0&limit=1 -> 200 {'events':[{'id':'s:#:0','stream_id':'#-#','offset':0,'room':'s','event':'e','data':[91,55,50,44,49,48,53,93],'timestamp':#,'metadata':{}}],'next_offset':1}
@@ -51,7 +51,7 @@ final class StreamCompatibilityApiTest {
         stream.group_create {'room':'s','group':'x','type':'exclusive','lease_ms':5} -> INVALID_ARGUMENT
         stream.group_create {'room':'s','group':'x','type':'exclusive','strategy':'sticky','session_timeout_ms':5000} -> {'group':'x','room':'s','type':'exclusive','state':'Empty','strategy':'sticky','session_timeout_ms':5000,'generation':#,'member_count':0,'partition_count':1,'committed_partitions':0,'last_rebalance_secs':null,'created_at':#,'members':[],'partitions':[{'partition_id':0,'member_id':null,'offset':null,'first_offset':0,'next_offset':2,'lag':2}],'lag':2}
         stream.group_create {'room':'s','group':'x','type':'shared'} -> GROUP_EXISTS
-        stream.group {'name':'s','group':'x'}             -> {'group':'x','room':'s','type':'exclusive','state':'Empty','strategy':'sticky','session_timeout_ms':5000,'generation':#,'member_count':0,'partition_count':1,'committed_partitions':0,'last_rebalance_secs':null,'created_at':#,'members':[],'partitions':[{'partition_id':0,'member_id':null,'offset':null,'first_offset':0,'next_offset':2,'lag':2}],'lag':2}
+        stream.group {'room':'s','group':'x'}             -> {'group':'x','room':'s','type':'exclusive','state':'Empty','strategy':'sticky','session_timeout_ms':5000,'generation':#,'member_count':0,'partition_count':1,'committed_partitions':0,'last_rebalance_secs':null,'created_at':#,'members':[],'partitions':[{'partition_id':0,'member_id':null,'offset':null,'first_offset':0,'next_offset':2,'lag':2}],'lag':2}
         stream.group_delete {'room':'s','group':'x'}      -> {'success':true}
         stream.group {'room':'s','group':'x'}             -> GROUP_NOT_FOUND
         stream.delete {'room':'s'}                        -> {'success':true,'deleted':'s'}

@@ -95,7 +95,7 @@ final class TopicRestTest {
     @Test
     void retentionByTimeOrSizeOrCountLeavesTheOtherTwoLimitsUnset() {
         talk("""
-            POST /topics/t1 {'num_partitions':1,'retention_policy':{'type':'Time','retention_secs':60,'max_bytes':1}} -> 200 {'success':true,'topic':'t1','num_partitions':1,'replication_factor':1}
+            POST /topics/t1 {'num_partitions':1,'retention_policy':{'type':'Time','retention_secs':60}}   -> 200 {'success':true,'topic':'t1','num_partitions':1,'replication_factor':1}
             POST /topics/t2 {'num_partitions':1,'retention_policy':{'type':'Size','max_bytes':1000}}      -> 200 {'success':true,'topic':'t2','num_partitions':1,'replication_factor':1}
             POST /topics/t3 {'num_partitions':1,'retention_policy':{'type':'Messages','max_messages':5}}  -> 200 {'success':true,'topic':'t3','num_partitions':1,'replication_factor':1}
             POST /topics/t4 {'num_partitions':1,'retention_policy':{'type':'Infinite'}}                   -> 200 {'success':true,'topic':'t4','num_partitions':1,'replication_factor':1}

@@ -47,7 +47,7 @@ final class WaitingCommandMemoryTest {
                 occupied += 1 << 20;
             }
             long full = budget.reservedBytes();
-            client.command("kv.get", "{'key':'k','padding':[" + "{},".repeat(100_000) + "{}]}");
+            client.command("kv.get", "{'key':'k','client_id':[" + "{},".repeat(100_000) + "{}]}");
             Eventually.until(() -> budget.reservedBytes() > full);
         } finally {
             budget.release(occupied);
@@ -71,7 +71,7 @@ final class WaitingCommandMemoryTest {
                 try (RawWebSocketClient client = RawWebSocketClient.open(server.port(), "/ws")) {
                     String padding = areSmall ? OBJECTS : "'" + TEXT + "'";
                     for (int i = 0; i < (areSmall ? 10 : 1); i++) {
-                        client.command("logs.get_project", "{'project':'p','padding':" + padding + "}");
+                        client.command("logs.get_project", "{'project':'p','client_id':" + padding + "}");
                     }
                     assertThat(client.ask("kv.set", "{'key':'k','value':'v'}")).contains("'success':true");
                     Eventually.until(began::isDone);
@@ -91,10 +91,11 @@ final class WaitingCommandMemoryTest {
             throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
-            assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
+            assertThat(client.ask("stream.create", "{'room':'r'}")).contains("'success':true");
             for (int i = 0; i < 200; i++) {
                 client.command(
-                        "queue.receive", "{'queue':'q','wait_ms':60000,'padding':" + (needMuch ? OBJECTS : "0") + "}");
+                        "stream.consume",
+                        "{'room':'r','wait_ms':60000,'subscriber_id':" + (needMuch ? OBJECTS : "0") + "}");
             }
             assertThat(client.ask("kv.set", "{'key':'k','value':'v'}")).contains("'success':true");
             assertThat(isCounted()).isEqualTo(needMuch);

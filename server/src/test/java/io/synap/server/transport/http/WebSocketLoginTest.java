@@ -84,7 +84,7 @@ class WebSocketLoginTest {
     @Test
     void oversizedAuthMessageIsRejected() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
-            String login = "{'token':'" + key + "','note':'%s'}";
+            String login = "{'token':'" + key + "','client_id':'%s'}";
             assertThat(client.ask("connection.auth", login.formatted("x".repeat(20_000))))
                     .contains("LIMIT_REACHED");
             assertThat(ask(client, GET)).contains("UNAUTHENTICATED");

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
 import java.util.Comparator;
@@ -28,7 +27,6 @@ final class KnowledgeImportExport {
     private static final int ENTRIES_MAX = 1000;
 
     private static final int PAGE_BYTES = 1 << 20;
-    private static final ObjectNode FIELDS = KnowledgeContent.EMPTY.json().put("id", "");
 
     private final LogProjectStore store;
     private final KnowledgeStore knowledgeStore;
@@ -97,11 +95,6 @@ final class KnowledgeImportExport {
         if (!entryJson.path("id").isTextual()) {
             throw ExtensionRequest.invalid("it must be an object with an id");
         }
-        entryJson.fieldNames().forEachRemaining(name -> {
-            if (!FIELDS.has(name)) {
-                throw ExtensionRequest.invalid("unknown field '" + TextTruncation.truncate(name, 64) + "'");
-            }
-        });
         String id = KnowledgeEditor.checkId(entryJson.get("id").textValue());
         KnowledgeEntry before = knowledgeStore
                 .find(request.project(), id)

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class JsonToRespTranslator {
     /** A Redis score or range bound: a decimal or inf, with a leading parenthesis if it is exclusive. */
     private static final Pattern NUMBER = Pattern.compile("\\(?[+-]?(?:inf|[\\d.]++(?:[eE][+-]?\\d++)?)");
+
+    /** The descriptor cannot declare these, because with {@code scores} a member can be any object. */
+    private static final Set<String> SCORED_MEMBER = Set.of("member", "score");
 
     private static final List<String> DISTANCE_UNITS = List.of("m", "km", "mi", "ft");
 
@@ -125,7 +129,7 @@ final class JsonToRespTranslator {
                 case RespCommandMapping.Word word -> step.add(ascii(word.text()));
                 case RespCommandMapping.Length length ->
                     step.add(ascii(Integer.toString(argumentsOf(length.field()).size())));
-                case RespCommandMapping.Modifier _ -> {}
+                case RespCommandMapping.Modifier _, RespCommandMapping.Accepted _ -> {}
                 case RespCommandMapping.OptionalGroup group ->
                     expandTemplate(isPresent(group) ? group.parts() : List.of(), step);
                 case Argument field -> {
@@ -299,7 +303,8 @@ final class JsonToRespTranslator {
             throw invalidField("scores", "as long as '" + name + "'");
         }
         for (int i = 0; i < members.size(); i++) {
-            JsonObjectReader pair = scores == null ? payload.element(name, members.get(i)) : payload;
+            JsonObjectReader pair =
+                    scores == null ? payload.element(name, members.get(i)).allowOnly(SCORED_MEMBER) : payload;
             target.add(parseNumber("score", scores == null ? pair.requireNode("score") : scores.get(i)));
             target.add(parseValue(scores == null ? pair.requireNode("member") : members.get(i), scratch));
         }

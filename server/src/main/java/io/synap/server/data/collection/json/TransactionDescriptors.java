@@ -1,6 +1,7 @@
 package io.synap.server.data.collection.json;
 
 import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommonCommandFields.CLIENT_ID;
 import static io.synap.protocol.command.CommonCommandFields.MESSAGE;
 import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
@@ -12,13 +13,13 @@ import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.arrayOf;
-import static io.synap.protocol.command.JsonType.mapOf;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
@@ -26,9 +27,12 @@ import io.synap.protocol.command.RetrySafety;
 
 /** The named commands of transactions. Immutable. */
 public final class TransactionDescriptors {
-    private static final Field CLIENT_ID = string("client_id", "The name of the transaction. The client chooses it.");
+    private static final FieldSchema STEP = FieldSchema.of(
+            string("command", "The name of the command."),
+            map("payload", ANY, "The arguments of the command.").optional());
+
     static final Field COMMANDS =
-            array("commands", mapOf(ANY), "Objects with command and payload; at most limits.command_batch_max.");
+            array("commands", STEP, "Objects with command and payload; at most limits.command_batch_max.");
     static final Field WATCH =
             map("watch", INTEGER, "The version that each of these keys must have; 0 means that it is absent.");
     static final Field WATCH_ROOMS =

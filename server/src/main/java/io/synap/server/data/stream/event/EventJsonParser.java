@@ -13,11 +13,8 @@ import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +37,6 @@ public final class EventJsonParser {
         StreamEventFieldFormat.AGGREGATE_TYPE
     };
 
-    private static final Set<String> METADATA_NAMES =
-            Arrays.stream(METADATA).mapToObj(StreamEventFieldFormat::name).collect(Collectors.toUnmodifiableSet());
-
     private static final int FIELDS_MAX = 1024;
 
     private final StreamService streamService;
@@ -58,12 +52,10 @@ public final class EventJsonParser {
     /**
      * Adds an event to the append that {@link StreamService} is encoding.
      *
-     * @param compatibleApi whether the request uses the hivellm/synap-compatible API, in which unknown fields are
-     *     ignored
      * @param traceparent the trace context to add to the headers, unless they contain one; null for none
      * @throws SynapException INVALID_ARGUMENT when the event is empty or a field is not valid
      */
-    void add(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
+    void add(JsonObjectReader event, @Nullable String traceparent) {
         beginEvent(event);
         fieldCount = 0;
         addTextIfPresent(
@@ -71,7 +63,7 @@ public final class EventJsonParser {
         addData(event);
         addTextIfPresent(StreamEventFieldFormat.KEY, event, StreamDescriptors.KEY.name());
         addHeaders(event, traceparent);
-        addMetadata(event, compatibleApi);
+        addMetadata(event);
         addCustomFields(event);
         if (fieldCount == 0) {
             throw JsonObjectReader.invalid("the event is empty; field 'event' or 'data' is expected");
@@ -143,11 +135,8 @@ public final class EventJsonParser {
         }
     }
 
-    private void addMetadata(JsonObjectReader event, boolean compatibleApi) {
+    private void addMetadata(JsonObjectReader event) {
         JsonObjectReader nested = event.object(StreamDescriptors.METADATA);
-        if (!compatibleApi) {
-            nested.allowOnly(METADATA_NAMES);
-        }
         for (int code : METADATA) {
             String field = StreamEventFieldFormat.name(code);
             // A metadata field can be nested or at the top level. The nested one takes precedence.

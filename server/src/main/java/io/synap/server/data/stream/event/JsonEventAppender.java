@@ -7,7 +7,6 @@ import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +26,9 @@ public final class JsonEventAppender {
     }
 
     /** Appends one event; see {@link EventJsonParser#add}. */
-    public OperationOutcome appendOne(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
+    public OperationOutcome appendOne(JsonObjectReader event, @Nullable String traceparent) {
         adapter.streamService().beginAppend(adapter.room, /* create= */ false);
-        parser.add(event, compatibleApi, traceparent);
+        parser.add(event, traceparent);
         return append(1);
     }
 
@@ -37,9 +36,7 @@ public final class JsonEventAppender {
     OperationOutcome appendBatch(JsonNode events, @Nullable String traceparent) {
         adapter.streamService().beginAppend(adapter.room, /* create= */ false);
         for (JsonNode event : events) {
-            JsonObjectReader fields = JsonObjectReader.of(event);
-            fields.allowOnly(StreamDescriptors.NEW_EVENT);
-            parser.add(fields, /* compatibleApi= */ false, traceparent);
+            parser.add(JsonObjectReader.of(event), traceparent);
         }
         return append(events.size());
     }

@@ -9,7 +9,6 @@ import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -50,19 +49,13 @@ public final class PartitionEventCodec {
     /**
      * Encodes an append of events to a room. The returned operation is valid until the next call.
      *
-     * @param compatibleApi whether the request uses the hivellm/synap-compatible API, in which unknown fields are
-     *     ignored
      * @param traceparent the trace context for their headers; null for none
      */
-    public long encode(
-            byte[] room, List<JsonObjectReader> events, boolean compatibleApi, @Nullable String traceparent) {
+    public long encode(byte[] room, List<JsonObjectReader> events, @Nullable String traceparent) {
         adapter.room.set(room);
         adapter.streamService().beginAppend(adapter.room, /* create= */ false);
         for (JsonObjectReader event : events) {
-            parser.add(
-                    compatibleApi ? event : event.allowOnly(StreamDescriptors.NEW_TOPIC_EVENT),
-                    compatibleApi,
-                    traceparent);
+            parser.add(event, traceparent);
         }
         return adapter.streamService().endAppend();
     }

@@ -6,7 +6,6 @@ import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RoomSettingsJson {
 
-    private static final Set<String> RETENTION = Set.of("count", "bytes", "age_ms", "memory_bytes");
-
     private RoomSettingsJson() {}
 
     public static Settings read(JsonObjectReader fields) {
-        JsonObjectReader retention =
-                JsonObjectReader.of(fields.find(StreamDescriptors.RETENTION)).allowOnly(RETENTION);
+        JsonObjectReader retention = fields.object(StreamDescriptors.RETENTION);
         return new Settings(
                 bound(retention, StreamDescriptors.RETENTION_COUNT.name()),
                 bound(retention, StreamDescriptors.RETENTION_BYTES.name()),

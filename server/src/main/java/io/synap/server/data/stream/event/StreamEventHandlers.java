@@ -51,7 +51,7 @@ public final class StreamEventHandlers {
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(adapter.room.toArray());
         if (!fields.has(StreamDescriptors.EVENTS)) {
-            OperationOutcome outcome = appender.appendOne(fields, /* compatibleApi= */ false, call.traceparent());
+            OperationOutcome outcome = appender.appendOne(fields, call.traceparent());
             out.beginObject();
             // The version of an append's outcome is the room's epoch.
             appender.writeIds(out, new RoomIdentity(room, outcome.version()), outcome, 0);
@@ -67,6 +67,8 @@ public final class StreamEventHandlers {
 
     private void publishBatch(CommandCall call, JsonObjectReader fields) {
         String room = RoomIdentity.text(adapter.room.toArray());
+        // After a publish hook, the fields hold only the events.
+        call.payload().refuseBesideBatch(StreamDescriptors.EVENTS, StreamDescriptors.NEW_EVENT);
         JsonNode events = fields.array(StreamDescriptors.EVENTS, adapter.batchMax());
         if (events.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
@@ -80,7 +82,6 @@ public final class StreamEventHandlers {
             out.endObject();
         }
         out.endArray();
-        call.listIgnoredFields(StreamDescriptors.EVENTS);
         out.endObject();
     }
 

@@ -108,7 +108,7 @@ public final class StreamServiceAdapter {
 
     /** Reads and authorizes the command's room name, and makes it the current room. */
     public void selectRoom(CommandCall call) {
-        call.key(room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
+        call.key(room, StreamDescriptors.ROOM.name());
         checkNameLength();
         call.setMetricSubject(room);
     }
@@ -118,7 +118,7 @@ public final class StreamServiceAdapter {
      * that applies.
      */
     public NamespaceAuthorizer.NamespacePolicy selectRoomToRead(CommandCall call) {
-        call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
+        call.name(0, room, StreamDescriptors.ROOM.name());
         checkNameLength();
         NamespaceAuthorizer.NamespacePolicy policy =
                 isGrantedByTopic(call) ? PARTITION_POLICY : call.authorizer().authorizeRead(call, room);
@@ -151,7 +151,7 @@ public final class StreamServiceAdapter {
      * @param isBatch tests whether a payload holds several events
      */
     public JsonObjectReader selectRoomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
-        call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
+        call.name(0, room, StreamDescriptors.ROOM.name());
         checkNameLength();
         JsonObjectReader payload = call.authorizer().authorizePublish(call, room, isBatch);
         call.setMetricSubject(room);

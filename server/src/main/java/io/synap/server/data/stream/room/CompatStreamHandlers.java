@@ -73,8 +73,8 @@ final class CompatStreamHandlers {
     }
 
     private void publish(CommandCall call) {
-        OperationOutcome outcome = appender.appendOne(
-                adapter.selectRoomToPublish(call, _ -> false), /* compatibleApi= */ true, call.traceparent());
+        OperationOutcome outcome =
+                appender.appendOne(adapter.selectRoomToPublish(call, _ -> false), call.traceparent());
         RoomIdentity identity = new RoomIdentity(roomName(), outcome.version());
         ResultEncoder out = call.out().beginObject();
         appender.writeIds(out, identity, outcome, 0);

@@ -45,17 +45,11 @@ final class TopicAdminHandlers {
                 .add(TopicDescriptors.TOPIC_DELETE, this::delete)
                 .add(TopicDescriptors.TOPIC_LIST, this::listNames)
                 .add(TopicDescriptors.TOPIC_STATS, this::stats)
-                .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, /* compatibleApi= */ true))
+                .add(TopicDescriptors.TOPIC_PUBLISH, events::publish)
                 .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, /* asByteArrays= */ true))
                 .add(TopicDescriptors.LIST_TOPICS_ROUTE, this::listSummaries)
-                .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
                 .add(TopicDescriptors.RECORDS_ROUTE, events::consumePage)
                 .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
-    }
-
-    /** Like {@code topic.publish}, but rejects unknown fields. */
-    private void publish(CommandCall call) {
-        events.publish(call, /* compatibleApi= */ false);
     }
 
     /** Like {@code topic.consume}, but payloads are JSON values instead of byte arrays. */

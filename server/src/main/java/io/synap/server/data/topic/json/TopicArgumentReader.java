@@ -46,15 +46,15 @@ final class TopicArgumentReader {
     }
 
     Bytes topic(CommandCall call) {
-        return readName(call, 0, "topic", "name");
+        return readName(call, 0, "topic");
     }
 
     Bytes group(CommandCall call) {
-        return readName(call, 0, "group_id", "group", "name");
+        return readName(call, 0, "group_id", "group");
     }
 
     Bytes member(CommandCall call) {
-        return readName(call, 1, "member_id", "member");
+        return readName(call, 1, "member_id");
     }
 
     int partition(CommandCall call) {

@@ -5,6 +5,7 @@ import io.synap.engine.topic.TopicState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NotFoundMessages;
@@ -30,6 +31,10 @@ import java.util.TreeMap;
  * request: round robin, or by a hash of the request number in an idempotency session.
  */
 final class TopicEventHandlers {
+    /** The fields of an event for which a batch has no default. */
+    private static final FieldSchema EVENT_ONLY =
+            StreamDescriptors.NEW_TOPIC_EVENT.except(StreamDescriptors.PARTITION_ID);
+
     /** The partition number of an event that has neither a key nor an explicit partition. */
     private static final int KEYLESS = -1;
 
@@ -66,12 +71,8 @@ final class TopicEventHandlers {
         this.groupRoundRobin = roundRobin;
     }
 
-    /**
-     * Handles {@code topic.publish}: one event, or several in {@code events}.
-     *
-     * @param compatibleApi true for the hivellm/synap-compatible API, which tolerates unknown fields
-     */
-    void publish(CommandCall call, boolean compatibleApi) {
+    /** Handles {@code topic.publish}: one event, or several in {@code events}. */
+    void publish(CommandCall call) {
         TopicState topic = topicService.requireTopic(argumentReader.topic(call));
         JsonObjectReader fields = call.payload();
         boolean isSingle = !fields.has(StreamDescriptors.EVENTS);
@@ -87,8 +88,7 @@ final class TopicEventHandlers {
         String traceparent = call.traceparent();
         byPartition.forEach((partition, partitionEvents) -> {
             var room = TopicService.partitionRoom(topic.name(), partition);
-            var _ = topicService.addAppend(
-                    room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
+            var _ = topicService.addAppend(room, codec.encode(room.toArray(), partitionEvents, traceparent));
         });
         TopicPublishDeduplicator.Receipt receipt = deduplicator.publish(topic);
         roundRobin++;
@@ -114,6 +114,7 @@ final class TopicEventHandlers {
     }
 
     private List<JsonObjectReader> readBatch(JsonObjectReader fields) {
+        fields.refuseBesideBatch(StreamDescriptors.EVENTS, EVENT_ONLY);
         JsonNode array = fields.array(StreamDescriptors.EVENTS, codec.batchMax());
         if (array.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
@@ -221,7 +222,6 @@ final class TopicEventHandlers {
                 out.endObject();
             }
             out.endArray();
-            call.listIgnoredFields(StreamDescriptors.EVENTS, StreamDescriptors.PARTITION_ID);
         }
         out.name("topic").text(TopicArgumentReader.displayName(topic.name())).endObject();
     }

@@ -32,21 +32,24 @@ final class TopicSettingsParser {
             case "combined", "time", "size", "messages", "infinite" -> {}
             default -> throw JsonObjectReader.invalid("'type' must be Time, Size, Messages, Combined or Infinite");
         }
-        Long seconds = combined || type.equals("time") ? limit(policy, "retention_secs") : null;
+        Long seconds = limit(policy, "retention_secs", combined || type.equals("time"));
         if (seconds != null && seconds > Long.MAX_VALUE / MILLIS_PER_SECOND) {
             throw JsonObjectReader.invalid("field 'retention_secs' is out of range");
         }
         return new Settings(
-                combined || type.equals("messages") ? limit(policy, "max_messages") : null,
-                combined || type.equals("size") ? limit(policy, "max_bytes") : null,
+                limit(policy, "max_messages", combined || type.equals("messages")),
+                limit(policy, "max_bytes", combined || type.equals("size")),
                 seconds == null ? null : MILLIS_PER_SECOND * seconds,
                 RoomSettingsJson.compacted(fields));
     }
 
-    private static @Nullable Long limit(JsonObjectReader policy, String name) {
+    private static @Nullable Long limit(JsonObjectReader policy, String name, boolean isOfType) {
         var value = policy.find(name);
         if (value == null || value.isNull()) {
             return null;
+        }
+        if (!isOfType) {
+            throw JsonObjectReader.invalid("a retention policy of this type has no field '" + name + "'");
         }
         long limit = policy.integer(name);
         if (limit < 0) {

@@ -25,8 +25,7 @@ import java.util.function.Consumer;
 /**
  * {@code POST /api/v1/command}: {@code {command, request_id, payload}} is answered by
  * {@code {success, request_id, payload, error, code}}, with status 200 even if the command fails. Confined to one event
- * loop. Fields that a command does not read are accepted, because SDKs of the hivellm/synap-compatible API send more;
- * the answer lists them.
+ * loop.
  */
 public final class CommandEnvelopeRoutes {
     private final CommandExecutor commands;
@@ -48,6 +47,7 @@ public final class CommandEnvelopeRoutes {
         String requestId = clientRequestId == null ? exchange.requestId() : clientRequestId;
         boolean isGenerated = CommandEnvelope.hasGeneratedId(JsonObjectReader.of(envelope));
         exchange.setEnvelopeId(requestId, isGenerated);
+        JsonObjectReader payload = CommandEnvelope.payload(JsonObjectReader.of(envelope));
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
         RequestAttempt attempt = CommandEnvelope.attempt(JsonObjectReader.of(envelope));
@@ -58,8 +58,7 @@ public final class CommandEnvelopeRoutes {
         }
         CommandEnvelope.begin(exchange.out(), requestId);
         IdOrigin origin = clientRequestId == null ? IdOrigin.HEADER : isGenerated ? IdOrigin.CLIENT : IdOrigin.USER;
-        EnvelopeCall call =
-                new EnvelopeCall(exchange, requestId, origin, CommandEnvelope.payload(JsonObjectReader.of(envelope)));
+        EnvelopeCall call = new EnvelopeCall(exchange, requestId, origin, payload);
         commands.execute(exchange, name, session, call);
         if (!call.deferred) {
             call.end();
@@ -103,7 +102,7 @@ public final class CommandEnvelopeRoutes {
         @Override
         public void stream(LargeValueBody body) {
             deferred = true;
-            exchange.stream(CommandEnvelope.wrap(body, requestId, payload));
+            exchange.stream(CommandEnvelope.wrap(body, requestId));
         }
 
         @Override
@@ -129,7 +128,7 @@ public final class CommandEnvelopeRoutes {
         }
 
         private void end() {
-            CommandEnvelope.end(exchange.out(), payload);
+            CommandEnvelope.end(exchange.out());
         }
 
         @Override

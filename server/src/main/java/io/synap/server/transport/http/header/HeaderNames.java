@@ -87,7 +87,7 @@ public final class HeaderNames {
     /** The response headers that a cross-origin page may read in addition to the standard ones. */
     public static final CharSequence CORS_EXPOSED_HEADER_LIST = HttpHeaders.createOptimized(
             "etag, x-synap-version, x-synap-replicas, x-request-id, retry-after, ratelimit, ratelimit-policy,"
-                    + " preference-applied, allow, x-synap-ignored");
+                    + " preference-applied, allow");
 
     public static final CharSequence TRUE = HttpHeaders.createOptimized("true");
     public static final CharSequence EXPECT = HttpHeaders.EXPECT;
@@ -108,7 +108,6 @@ public final class HeaderNames {
     public static final CharSequence PREFER = HttpHeaders.createOptimized("prefer");
     public static final CharSequence PREFERENCE_APPLIED = HttpHeaders.createOptimized("preference-applied");
     public static final CharSequence VERSION = HttpHeaders.createOptimized("x-synap-version");
-    public static final CharSequence IGNORED = HttpHeaders.createOptimized("x-synap-ignored");
     public static final CharSequence REPLICAS = HttpHeaders.createOptimized("x-synap-replicas");
     public static final CharSequence REPLICAS_TIMEOUT = HttpHeaders.createOptimized("x-synap-replicas-timeout-ms");
     public static final CharSequence DURABILITY = HttpHeaders.createOptimized("x-synap-durability");

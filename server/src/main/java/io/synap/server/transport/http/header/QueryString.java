@@ -3,6 +3,7 @@ package io.synap.server.transport.http.header;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.text.UnknownNameMessages;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -13,16 +14,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
 public final class QueryString implements RequestParameters {
-    /**
-     * Matches the name of a range filter, which ends with {@code __gt}, {@code __gte}, {@code __lt} or {@code __lte}.
-     */
-    private static final Pattern FILTER = Pattern.compile(".+__[gl]te?");
-
     /** The parameter of a client that accepts stale reads from a member of a cluster. */
     public static final String STALE = "stale";
 
@@ -95,19 +90,7 @@ public final class QueryString implements RequestParameters {
     public void check(FieldSchema schema) {
         for (String name : values.keySet()) {
             if (!schema.accepts(name) && !DurabilityRequirement.NAMES.contains(name) && !name.equals(STALE)) {
-                throw JsonObjectReader.invalid("unknown query parameter '" + JsonObjectReader.shorten(name)
-                        + "'; known are " + schema.names());
-            }
-        }
-    }
-
-    /**
-     * Refuses filters that are not in the schema. Ignoring a filter would return items that the client has excluded.
-     */
-    public void checkFilters(FieldSchema schema) {
-        for (String name : values.keySet()) {
-            if (FILTER.matcher(name).matches() && !schema.accepts(name)) {
-                throw JsonObjectReader.invalid("this route has no filter '" + JsonObjectReader.shorten(name) + "'");
+                throw JsonObjectReader.invalid(UnknownNameMessages.of("query parameter", "", name, schema.names()));
             }
         }
     }

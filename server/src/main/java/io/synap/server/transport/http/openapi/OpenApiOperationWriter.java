@@ -177,7 +177,7 @@ final class OpenApiOperationWriter {
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
-            if (route.dialect() == ApiDialect.REST && !schema.has("$ref")) {
+            if (!schema.has("$ref")) {
                 schema.put("additionalProperties", false);
             }
             required |= schema.has("required") || schema.has("$ref");

@@ -53,7 +53,7 @@ final class OpenApiContractTest {
 
     /** Matches errors that reject a field only in combination with another field of the example. */
     private static final Pattern COMBINATION =
-            Pattern.compile("excludes|exceeds '|a second time|only one bound|go with the type");
+            Pattern.compile("excludes|exceeds '|a second time|only one bound|go with the type|belongs in each item");
 
     private static final Content NOTHING = Content.of("");
 

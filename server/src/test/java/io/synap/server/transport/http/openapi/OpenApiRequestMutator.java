@@ -60,9 +60,8 @@ final class OpenApiRequestMutator {
     OpenApiRequestMutator(Request example, OpenApiValidator document) {
         this.example = example;
         JsonNode operation = document.operation(example.route());
-        // The compatibility routes, the public ones and those of shippers ignore unknown parameters.
-        refusesUnknown = operation.at("/responses/default/$ref").asText().contains("Problem")
-                && !operation.path("description").asText().contains("ignores unknown parameters");
+        // The public routes and those of shippers ignore unknown parameters.
+        refusesUnknown = !operation.path("description").asText().contains("ignores unknown parameters");
         for (JsonNode parameter : operation.path("parameters")) {
             // Those that operations share have no name here. The durability is in invalid().
             String name = parameter.path("name").asText();
