@@ -14,7 +14,7 @@ import java.util.UUID;
  * transactions, which the {@code client_id} argument distinguishes. Confined to its event loop.
  *
  * <p>Each leader change starts an epoch. Requests of a transaction from an earlier epoch are refused: the next leader
- * has not seen its MULTI, and would execute its writes immediately instead of queueing them.
+ * has seen neither its WATCH nor its MULTI, and a MULTI that reaches it would begin without the watched keys.
  */
 final class ConnectionTransactions {
     /** The epoch of a request outside a transaction. */

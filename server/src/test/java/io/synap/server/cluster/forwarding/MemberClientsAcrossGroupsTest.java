@@ -78,12 +78,12 @@ class MemberClientsAcrossGroupsTest {
     void noOpWriteWithALostReplyFailsRatherThanBeingRetriedOutOfOrder() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
-        // A client_id keeps the writes on the way through the leader, which has the proxy.
-        JsonWebSocketClient socket =
-                cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.del", "{'key':'{far}lock','client_id':'c'}");
+        // Even a null client_id keeps the writes on the way through the leader, which has the proxy.
+        JsonWebSocketClient socket = cluster.socketAfter(
+                follower, "/ws?leader_lost=reply", "kv.del", "{'key':'{far}lock','client_id':null}");
         proxy.stall(FaultProxy.From.SERVER);
         String rest =
-                ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','client_id':'c','value':'mine'}}";
+                ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','client_id':null,'value':'mine'}}";
         socket.sendMessage("{'command':'limit.take','attempt':1,'number':1"
                 + rest.replace("'value':'mine'", "'rate':1,'quantity':5"));
         socket.sendMessage("{'command':'kv.set','attempt':1,'number':2" + rest);

@@ -300,13 +300,37 @@ class CollectionHandlersTest {
 
     @Test
     void openTransactionDefersOnlyTheWritesOfTheClientThatStartedIt() throws IOException {
-        assertThat(ask("kv.set {'key':'k','value':'1','client_id':'c'}")).contains("'written':true");
+        ask("kv.set {'key':'k','value':'1'}");
         ask("transaction.multi {'client_id':'c'}");
         assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'queued':true");
-        assertThat(ask("kv.incr {'key':'k','client_id':'other'}")).contains("'value':2");
+        assertThat(ask("kv.incr {'key':'k'}")).contains("'value':2");
         assertThat(ask("transaction.multi {'client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
         assertThat(ask("transaction.exec {'client_id':'c'}")).contains("'results':[{'value':3");
-        assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'value':4");
+    }
+
+    /** After a restart or a failover, the server does not know the transaction either. */
+    @Test
+    void writeWithAClientIdNeverRunsOutsideOfATransaction() throws IOException {
+        String write = "kv.set {'key':'k','value':'1','client_id':'lost'}";
+
+        assertThat(ask(write)).isEqualTo("INVALID_ARGUMENT");
+        ask("transaction.watch {'keys':['k'],'client_id':'lost'}");
+        assertThat(ask(write)).isEqualTo("INVALID_ARGUMENT");
+        ask("transaction.multi {'client_id':'lost'}");
+        ask("transaction.discard {'client_id':'lost'}");
+        assertThat(ask(write)).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("kv.exists {'key':'k'}")).contains("'exists':false");
+    }
+
+    @Test
+    void unknownFieldInAQueuedWriteAbortsItsTransaction() throws IOException {
+        ask("transaction.multi {'client_id':'c'}");
+        ask("kv.set {'key':'k','value':'1','client_id':'c'}");
+
+        assertThat(ask("kv.set {'key':'l','value':'1','tll':5,'client_id':'c'}"))
+                .isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("transaction.exec {'client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("kv.exists {'key':'k'}")).contains("'exists':false");
     }
 
     @Test

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The transactions that clients build over several requests, under a {@code client_id}. Thread-safe.
  *
  * <p>A transaction is aborted if it is idle for too long, or if one of its commands is refused. It then stays
- * registered without its commands and refuses further ones, which would otherwise be executed at once, outside the
- * transaction.
+ * registered without its commands, so that further ones are refused with the reason.
  */
 public final class OpenTransactionRegistry {
     static final int OPEN_MAX = 10_000;
@@ -70,7 +69,6 @@ public final class OpenTransactionRegistry {
 
     private long bytes;
     private long lastSweepMillis;
-    private volatile boolean hasAny;
 
     OpenTransactionRegistry abortingOnLeaderChange(DataNode node) {
         node.onRoleChange(() -> {
@@ -79,11 +77,6 @@ public final class OpenTransactionRegistry {
             }
         });
         return this;
-    }
-
-    /** False if no client has a transaction. */
-    boolean hasAny() {
-        return hasAny;
     }
 
     synchronized void begin(Owner owner, long now) {
@@ -97,12 +90,6 @@ public final class OpenTransactionRegistry {
             transaction.abortReason = null;
         }
         transaction.isQueueing = true;
-    }
-
-    /** Whether commands with this id are queued. */
-    synchronized boolean isQueueing(Owner owner, long now) {
-        OpenTransaction transaction = findAndTouch(owner, now);
-        return transaction != null && transaction.isQueueing;
     }
 
     synchronized void queueCommand(Owner owner, Step step, int stepsMax, long now) {
@@ -165,7 +152,6 @@ public final class OpenTransactionRegistry {
         remove(owner);
         transactions.put(owner, transaction);
         bytes += transaction.bytes;
-        hasAny = true;
     }
 
     /** Estimates the heap size of a payload. The estimate is also an upper bound for its size in the log. */
@@ -220,7 +206,6 @@ public final class OpenTransactionRegistry {
         transaction = new OpenTransaction();
         transaction.lastUsedMillis = now;
         transactions.put(owner, transaction);
-        hasAny = true;
         return transaction;
     }
 
@@ -256,7 +241,6 @@ public final class OpenTransactionRegistry {
                 iterator.remove();
             }
         }
-        hasAny = !transactions.isEmpty();
     }
 
     private void abort(OpenTransaction transaction, String reason) {
@@ -270,6 +254,5 @@ public final class OpenTransactionRegistry {
     private void remove(Owner owner) {
         OpenTransaction transaction = transactions.remove(owner);
         bytes -= transaction == null ? 0 : transaction.bytes;
-        hasAny = !transactions.isEmpty();
     }
 }

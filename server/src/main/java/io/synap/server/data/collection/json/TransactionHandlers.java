@@ -8,6 +8,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -65,7 +66,7 @@ import java.util.Set;
  * the others. Within an idempotency session, a retried transaction is executed only once.
  */
 final class TransactionHandlers {
-    private static final String CLIENT_ID = "client_id";
+    private static final String CLIENT_ID = CommonCommandFields.CLIENT_ID.name();
     private static final int CLIENT_ID_CHARS_MAX = 256;
 
     /** No key has this version, so a transaction that watches it never commits. */
@@ -127,7 +128,7 @@ final class TransactionHandlers {
                     openTransactions.unwatch(owner(call), accessor.now());
                     beginSuccessResponse(call, "Keys unwatched").endObject();
                 });
-        executor.setTransactionInterceptor((spec, call) -> openTransactions.hasAny() && tryQueue(spec, call));
+        executor.setTransactionInterceptor(this::tryQueue);
     }
 
     private static Owner owner(CommandCall call) {
@@ -147,18 +148,15 @@ final class TransactionHandlers {
                 .text(message);
     }
 
-    /** Queues a write whose client has a transaction; false if the command is executed as usual. */
+    /**
+     * Queues a write that has a {@code client_id}; false if the command is executed as usual. Such a write never runs
+     * alone: if its transaction is unknown, a restart or a failover may have lost the earlier writes.
+     */
     private boolean tryQueue(CommandSpec spec, CommandCall call) {
-        JsonNode client = spec.writes() && !spec.name().startsWith("transaction.")
-                ? call.payload().find(CLIENT_ID)
-                : null;
-        if (client == null || !client.isTextual()) {
+        if (!spec.writes() || !call.payload().has(CLIENT_ID) || spec.equals(TransactionDescriptors.TRANSACTION_EXEC)) {
             return false;
         }
-        Owner owner = new Owner(call.identity(), client.textValue());
-        if (!openTransactions.isQueueing(owner, accessor.now())) {
-            return false;
-        }
+        Owner owner = owner(call);
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
         call.payload().names().forEach(name -> payload.set(name, call.payload().requireNode(name)));
         Step step = new Step(spec.name(), payload);
@@ -507,7 +505,7 @@ final class TransactionHandlers {
         return TransactionStepCall.ESCAPED_BYTES * bytes;
     }
 
-    /** Validates a command before its execution: its name, its permissions and, for a mapped command, its fields. */
+    /** Validates a command before its execution: its name, its fields and its permissions. */
     private PlannedStep validateAndPlan(Step step, boolean isFirstAccessCheck) {
         CommandRegistry.Entry command = executor.registry().find(step.command());
         if (command == null) {
@@ -522,7 +520,7 @@ final class TransactionHandlers {
                 || spec.has(CommandTrait.NOT_IN_TRANSACTION)) {
             throw notAllowedInTransactionError(spec.name());
         }
-        JsonObjectReader payload = JsonObjectReader.of(step.payload());
+        JsonObjectReader payload = JsonObjectReader.of(step.payload()).allowOnly(command.payloadSchema());
         RespCommandMapping mapping = RespCommandMappings.find(spec.name());
         List<byte[]> names;
         if (isPassThrough) {

@@ -21,21 +21,20 @@ class OpenTransactionRegistryTest {
     void anotherAccountCannotAccessAnOpenTransactionByUsingTheSameClientId() {
         open.begin(ANN, START);
         Owner bob = new Owner("bob", "bob", "c");
-        assertThat(open.isQueueing(bob, START)).isFalse();
+        assertThatThrownBy(() -> open.queueCommand(bob, SMALL, 10, START)).hasMessageContaining("has no transaction");
         assertThatThrownBy(() -> open.removeForExecution(bob, START)).hasMessageContaining("has no transaction");
-        assertThat(open.isQueueing(ANN, START)).isTrue();
+        assertThat(open.removeForExecution(ANN, START).steps).isEmpty();
     }
 
     @Test
-    void commandSentToTimedOutTransactionFailsUntilServerForgetsThatTransaction() {
+    void commandSentToTimedOutTransactionFailsAlsoAfterServerForgetsThatTransaction() {
         open.begin(ANN, START);
         open.queueCommand(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
-        assertThat(open.isQueueing(ANN, idle)).isTrue();
         assertThatThrownBy(() -> open.queueCommand(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
-        assertThat(open.isQueueing(ANN, idle + OpenTransactionRegistry.RETENTION_MILLIS))
-                .isFalse();
-        assertThat(open.hasAny()).isFalse();
+        long forgotten = idle + OpenTransactionRegistry.RETENTION_MILLIS;
+        assertThatThrownBy(() -> open.queueCommand(ANN, SMALL, 10, forgotten))
+                .hasMessageContaining("has no transaction");
     }
 
     @Test
