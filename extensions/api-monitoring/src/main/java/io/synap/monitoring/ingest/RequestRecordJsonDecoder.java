@@ -9,10 +9,14 @@ import io.synap.monitoring.geo.GeoLocationParser;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.UnknownNameMessages;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes request records from a JSON array, {@code {"requests":[…]}}, or NDJSON. Confined to one thread. */
@@ -26,6 +30,46 @@ final class RequestRecordJsonDecoder {
     private static final int CAPTURE_OVERHEAD_BYTES = 2048;
 
     private static final int HEADER_OVERHEAD_BYTES = 128;
+
+    private static final Set<String> TEXT_FIELDS = Set.of(
+            "method",
+            "path",
+            "endpoint",
+            "service",
+            "id",
+            "correlation_id",
+            "causation_id",
+            "trace_id",
+            "span_id",
+            "parent_span_id",
+            "user",
+            "version",
+            "stage",
+            "ip");
+    private static final Set<String> RECORD_FIELDS = Stream.concat(
+                    TEXT_FIELDS.stream(),
+                    Stream.of(
+                            "time_ms",
+                            "duration_ms",
+                            "status",
+                            "request_bytes",
+                            "response_bytes",
+                            "headers",
+                            "geo",
+                            "capture"))
+            .collect(Collectors.toUnmodifiableSet());
+    private static final Set<String> GEO_FIELDS = Set.of("country", "region", "city", "lat", "lon");
+    private static final Set<String> CAPTURE_FIELDS = Set.of(
+            "query",
+            "headers",
+            "body",
+            "body_encoding",
+            "body_truncated",
+            "response_headers",
+            "response_body",
+            "response_body_encoding",
+            "response_body_truncated");
+    private static final Set<String> BATCH_FIELDS = Set.of("requests");
 
     private final RequestIngestBatch batch;
     private final GeoLocator geoLocator;
@@ -69,6 +113,9 @@ final class RequestRecordJsonDecoder {
     /** Decodes one top-level JSON value and returns its end position. */
     private int decodeTopLevelValue(LazyJsonValue value) {
         LazyJsonValue records = value.isArray() ? value : value.findNonNullMember("requests");
+        if (records != null && value.isObject()) {
+            refuseUnknownFields(value, "", BATCH_FIELDS);
+        }
         for (LazyJsonValue element : records == null ? List.of(value) : records.elements()) {
             batch.decodeRecord(() -> addRecord(element));
         }
@@ -82,7 +129,12 @@ final class RequestRecordJsonDecoder {
         RawRequestRecord rawRecord = new RawRequestRecord();
         HttpCapture capture = null;
         for (LazyJsonValue field : record.members()) {
-            switch (field.isNull() ? "" : field.name()) {
+            String name = field.name();
+            refuseIfUnknown("", name, RECORD_FIELDS);
+            if (field.isNull()) {
+                continue;
+            }
+            switch (name) {
                 case "time_ms" -> rawRecord.timeMillis = number(field);
                 case "duration_ms" -> rawRecord.durationMillis = number(field);
                 case "status" -> rawRecord.status = number(field);
@@ -91,27 +143,26 @@ final class RequestRecordJsonDecoder {
                 case "headers" -> rawRecord.headers = headers(field);
                 case "geo" -> rawRecord.geo = geo(requireObject(field));
                 case "capture" -> capture = capture(requireObject(field));
-                case "method",
-                        "path",
-                        "endpoint",
-                        "service",
-                        "id",
-                        "correlation_id",
-                        "causation_id",
-                        "trace_id",
-                        "span_id",
-                        "parent_span_id",
-                        "user",
-                        "version",
-                        "stage",
-                        "ip" -> rawRecord.texts.put(field.name(), text(field));
-                default -> {}
+                default -> rawRecord.texts.put(name, text(field));
             }
         }
         batch.add(rawRecord.toRecord(nowMillis, geoLocator), capture);
     }
 
+    private static void refuseUnknownFields(LazyJsonValue object, String prefix, Set<String> known) {
+        for (LazyJsonValue field : object.members()) {
+            refuseIfUnknown(prefix, field.name(), known);
+        }
+    }
+
+    private static void refuseIfUnknown(String prefix, String name, Set<String> known) {
+        if (!known.contains(name)) {
+            throw ExtensionRequest.invalid(UnknownNameMessages.of("field", prefix, name, known));
+        }
+    }
+
     private static GeoLocation geo(LazyJsonValue geo) {
+        refuseUnknownFields(geo, "geo.", GEO_FIELDS);
         return GeoLocationParser.of(
                 text(geo, "country"),
                 text(geo, "region"),
@@ -123,6 +174,7 @@ final class RequestRecordJsonDecoder {
 
     /** Reads the headers and bodies that were captured for replay, and charges their heap size to the batch. */
     private HttpCapture capture(LazyJsonValue capture) {
+        refuseUnknownFields(capture, "capture.", CAPTURE_FIELDS);
         // A character takes up to two bytes.
         batch.reserveHeap(CAPTURE_OVERHEAD_BYTES + 2L * capture.length());
         Map<String, String> headers = headers(capture.findNonNullMember("headers"));

@@ -60,13 +60,15 @@ class RequestIntakeTest {
         String fields = """
             "time_ms":%d,"method":"POST","endpoint":"/a/{b}","path":"/a/ü😀","status":503,"duration_ms":0.125,"request_bytes":1,
             "response_bytes":5000000000,"service":"s","id":"i","correlation_id":"co","causation_id":"ca","trace_id":"a1",
-            "span_id":"b2","parent_span_id":"c3","user":"u","version":"v","stage":"st","ip":"::1","project":"%s",
-            "geo":{"country":"BR","region":"SP","city":"s","lat":-23.5505,"lon":-46.6333,"source":"platform"}
-            """.formatted(System.currentTimeMillis() - 60_000, project);
+            "span_id":"b2","parent_span_id":"c3","user":"u","version":"v","stage":"st","ip":"::1",
+            "geo":{"country":"BR","region":"SP","city":"s","lat":-23.5505,"lon":-46.6333}
+            """.formatted(System.currentTimeMillis() - 60_000);
+        String listed =
+                fields.replace("\"geo\":{", "\"project\":\"" + project + "\",\"geo\":{\"source\":\"platform\",");
         push("[" + GOOD + ",{" + fields + "},{" + fields + "}]");
 
         JsonNode rows = list("").path("data");
-        assertThat(List.of(rows.get(0), rows.get(1))).containsOnly(json("{" + fields + "}"));
+        assertThat(List.of(rows.get(0), rows.get(1))).containsOnly(json("{" + listed + "}"));
         assertThat(rows.get(2).toString())
                 .contains("\"method\":\"GET\",\"endpoint\":\"/users/:id\",\"path\":\"/users/7\"")
                 .doesNotContain("secret");
