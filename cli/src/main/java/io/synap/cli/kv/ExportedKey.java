@@ -9,10 +9,12 @@ import io.synap.cli.output.PlainTextFormatter;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.protocol.text.JsonErrorMessages;
+import io.synap.protocol.text.UnknownNameMessages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -22,6 +24,7 @@ import java.util.OptionalLong;
  */
 final class ExportedKey {
     private static final JsonFactory JSON = new JsonFactory();
+    private static final List<String> FIELDS = List.of("key", "key_base64", "value", "value_base64", "expire_at_ms");
 
     private final byte[] key;
     private final byte[] value;
@@ -69,7 +72,7 @@ final class ExportedKey {
                     case "key_base64" -> key = Base64.getDecoder().decode(in.getText());
                     case "value_base64" -> value = Base64.getDecoder().decode(in.getText());
                     case "expire_at_ms" -> deadline = OptionalLong.of(in.getLongValue());
-                    default -> in.skipChildren();
+                    default -> throw new IllegalArgumentException(UnknownNameMessages.ofField(name, FIELDS));
                 }
             }
             if (in.nextToken() != null) {

@@ -18,6 +18,7 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import io.synap.protocol.text.Plural;
+import io.synap.protocol.text.UnknownNameMessages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -37,6 +38,9 @@ final class KnowledgeBaseCliCommands {
             CliParameter.number("--if-version N", "expected_version", "Fail unless the entry has this version.");
     private static final CliParameter<String> ENTRIES =
             CliParameter.content("ENTRIES", "", "Output of the export command; @FILE, or - for standard input.");
+    /** The fields of an exported file. Only a page from the HTTP route has {@code next}. */
+    private static final List<String> EXPORT_FIELDS = List.of("entries", "next");
+
     private static final List<CliParameter<?>> CONTENT_OPTIONS = List.of(
             CliParameter.texts("--pattern ID", "pattern_ids", "ID of a related log pattern; can be repeated."),
             CliParameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
@@ -183,23 +187,28 @@ final class KnowledgeBaseCliCommands {
     }
 
     private static int importEntries(CliInvocation invocation) throws IOException {
-        JsonNode entries;
+        JsonNode file;
         try {
             // Parses strictly. Otherwise concatenated files, or keys duplicated by a merge, would silently lose
             // entries.
-            entries = new ObjectMapper()
+            file = new ObjectMapper()
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
-                    .readTree(invocation.content(invocation.get(ENTRIES)))
-                    .path("entries");
+                    .readTree(invocation.content(invocation.get(ENTRIES)));
         } catch (JsonProcessingException e) {
             throw invocation.usageError("ENTRIES must be one JSON document in UTF-8, without duplicate keys"
                     + (e.getLocation() == null
                             ? ""
                             : "; see line " + e.getLocation().getLineNr()));
         }
+        JsonNode entries = file.path("entries");
         if (!entries.isArray()) {
             throw invocation.usageError("ENTRIES must be an object with the array \"entries\"");
+        }
+        for (Map.Entry<String, JsonNode> member : file.properties()) {
+            if (!EXPORT_FIELDS.contains(member.getKey())) {
+                throw invocation.usageError("ENTRIES: " + UnknownNameMessages.ofField(member.getKey(), EXPORT_FIELDS));
+            }
         }
         Map<String, Value> totals = new LinkedHashMap<>();
         int next = 0;

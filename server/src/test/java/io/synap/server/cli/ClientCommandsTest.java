@@ -267,6 +267,13 @@ final class ClientCommandsTest {
     }
 
     @Test
+    void importRefusesALineWithAnUnknownField() {
+        assertThat(synap.printed("kv import -q", "{\"key\":\"a\",\"value\":\"1\",\"expire_at\":5}\n"))
+                .startsWith("error: USAGE line 1: unknown field 'expire_at'; nearest is 'expire_at_ms'");
+        assertThat(synap.printed("kv get a", "")).doesNotStartWith("1");
+    }
+
+    @Test
     void watchPrintsChangesUntilCountIsReached() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         CompletableFuture<Integer> watch =

@@ -66,6 +66,8 @@ class LogCommandsTest {
         String copy = SERVER.newProject();
         assertThat(run("knowledge import " + copy + " -", file)).containsPattern("created +1");
         assertThat(run("knowledge export " + copy)).isEqualTo(file);
+        assertThat(run("knowledge import " + copy + " -", "{\"entries\":[],\"entires\":[]}"))
+                .contains("unknown field 'entires'; nearest is 'entries'");
         assertThat(run("knowledge import " + copy + " -", file + file)).contains("must be one JSON document");
         assertThat(run("knowledge import " + copy + " -", "[".repeat(2000))).contains("must be one JSON document");
     }
