@@ -45,16 +45,9 @@ class Caller:
         """Sends a payload as it is."""
         call = self._prepare(name, payload)
         self.link.execute((call,), self.timeout + call.wait)
-        call.warn_of_ignored()
         if self.reads_events:
             add_sources(call.reply, call.result)
         return call.result
-
-    def without_warning(self, name: str, /, **named: object) -> tuple[Json, list[str]]:
-        """Returns the result, and the arguments that the server does not know."""
-        call = self._prepare(name, arguments(named))
-        self.link.execute((call,), self.timeout + call.wait)
-        return call.result, call.ignored or []
 
     def each(self, name: str, payloads: Sequence[Fields]) -> list[Json]:
         """Sends a command once for each payload, and then waits for the answers."""

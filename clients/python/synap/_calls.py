@@ -72,7 +72,6 @@ class Call:
     """Whether the caller has an outcome. The call can still wait for its answer."""
     reply = ""
     result: Json = None
-    ignored: list[str] | None = None
     error: SynapError | None = None
 
     def __init__(
@@ -127,10 +126,6 @@ class Call:
     def may_have_popped(self) -> bool:
         """Whether only the session on the server knows what an earlier attempt has removed."""
         return self.in_doubt and self.number > 0 and self.name in TAKES
-
-    def warn_of_ignored(self) -> None:
-        if self.ignored:
-            warn(f"{self.name} has ignored unknown arguments: {', '.join(self.ignored)}")
 
 
 def warn(message: str) -> None:
@@ -252,7 +247,7 @@ class Calls:
             return
         call.in_flight = False
         if answer["success"]:
-            call.result, call.ignored, call.reply = answer["payload"], answer.get("ignored"), text
+            call.result, call.reply = answer["payload"], text
             self._remove(call)
             if call.done:
                 self._restore(call)

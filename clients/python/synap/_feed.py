@@ -107,7 +107,6 @@ class Feed(ABC, Generic[T]):
             raise self._outage or self._link.overdue(self._request)
         if self._opening is None:
             raise self._error or InvalidRequestError("CLIENT_CLOSED", "the subscription is closed")
-        self._opening.warn_of_ignored()
 
     def _has_news(self) -> bool:
         return bool(self._events) or self._ended

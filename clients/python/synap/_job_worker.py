@@ -74,7 +74,7 @@ class JobWorker(QueueWorker):
         """Returns whether the job has ended. A server without `complete` only stores the result."""
         try:
             named = {"receipt": delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
-            run, _ = self._call.without_warning("jobs.report", type=self._type, **named)
+            run = self._call("jobs.report", type=self._type, **named)
             return bool(run["status"] == "completed")
         except (SynapError, TypeError, ValueError) as error:
             if isinstance(error, SynapError) and error.code not in _RESULT_REFUSED:
@@ -111,7 +111,7 @@ class JobWorker(QueueWorker):
             wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
             sent = time.monotonic()
             try:
-                run, ignored = call.without_warning("jobs.get_run", id=id, wait_ms=millis(wait))
+                run = call("jobs.get_run", id=id, wait_ms=millis(wait))
             except SynapError as error:
                 # The history can lack the job for a moment, and the worker reports an outage itself.
                 log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
@@ -120,8 +120,6 @@ class JobWorker(QueueWorker):
                     id = direct_run_id(self._type, delivery)
                 elif run["status"] == "cancelled":
                     return self._abandon(attempt)
-                if ignored:
-                    return
             failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 over.wait(pause(failures, BACKOFF))

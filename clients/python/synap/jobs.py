@@ -18,7 +18,7 @@ from .aio.jobs import JobRun as JobRun
 from .aio.jobs import JobSchedule as JobSchedule
 from .aio.jobs import JobTick as JobTick
 from .aio.jobs import JobType as JobType
-from .errors import IndeterminateError, JobFailedError, JobTimeoutError, SynapError, UnavailableError
+from .errors import IndeterminateError, JobFailedError, JobTimeoutError, RejectedError, SynapError, UnavailableError
 from .queues import Delivery
 from .worker import Worker
 
@@ -221,6 +221,7 @@ class Jobs:
 
     def _poll(self, id: str, timeout: float, deadline: float, start: Fields | None) -> JobRun:
         failure: SynapError | None = None
+        completed: JobRun | None = None
         failures = 0
         while True:
             left = max(0, deadline - (sent := time.monotonic()))
@@ -228,17 +229,22 @@ class Jobs:
             call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
             try:
                 command, named = ("jobs.run", start) if start else ("jobs.get_run", {"id": id})
-                run, ignored = call.without_warning(command, **named, wait_ms=millis(wait))
+                run = call(command, **named, wait_ms=millis(wait))
             except (IndeterminateError, UnavailableError) as error:
                 if error.code == "CLIENT_CLOSED":
                     raise
                 failure = error
+            except RejectedError as error:
+                # The run can just have left the history.
+                if completed is None or error.code != "JOB_NOT_FOUND":
+                    raise
+                return completed
             else:
                 if run.get("status") == "completed":
                     # Without a wait, the reply to the start of an existing job lacks the result.
-                    if not start or not (ignored or time.monotonic() >= sent + wait):
+                    if not start or "result" in run:
                         return record(JobRun, run)
-                    start = None
+                    start, completed = None, record(JobRun, run)
                     continue
                 if run.get("status") in ("dead", "cancelled", "unknown"):
                     raise JobFailedError(record(JobRun, run))

@@ -4,7 +4,6 @@ import asyncio
 import os
 import threading
 import unittest
-import warnings
 from collections.abc import Awaitable, Callable
 from functools import partial
 
@@ -82,11 +81,9 @@ class ConnectionTest(AsyncTest):
         with self.assertRaises(UnavailableError):
             await self.far.within(0.1).http("GET", "/health")
 
-    async def test_misspelt_argument_warns_at_its_line(self) -> None:
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
+    async def test_misspelt_argument_is_refused(self) -> None:
+        with self.assertRaisesRegex(InvalidRequestError, "'max_deliverys'; nearest is 'max_deliveries'"):
             await self.near.queues.create(self.name, max_deliverys=3)
-        self.assertEqual([each.filename for each in caught if each.category is UserWarning], [__file__])
 
     async def test_long_polls_above_the_limit_wait_their_turn_or_end_in_time(self) -> None:
         take = self.near.lists.take_first

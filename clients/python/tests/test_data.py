@@ -222,9 +222,8 @@ class RequestTest(ClientTest):
         for readable in (json.loads("[" * 60 + "]" * 60), 1 - 10**400, {"a" * 65_535: 1}):
             self.assertEqual(self.client.pubsub.publish(self.name, [[readable]]), 0)
         self.assertRaises(TypeError, self.client.kv.delete_all, "one key")
-        with self.assertWarnsRegex(UserWarning, "max_deliverys") as warning:
+        with self.assertRaisesRegex(InvalidRequestError, "max_deliverys"):
             self.client.queues.create(self.name, max_deliverys=3)
-        self.assertEqual(warning.filename, __file__)
         self.assertEqual(states, [])
 
     def test_http_sends_and_returns_json_and_bytes(self) -> None:

@@ -40,7 +40,8 @@ class OptionsTest(ClientTest):
             self.assertFalse(worker.wait(timedelta(milliseconds=1)))
 
     def test_an_option_without_the_one_that_it_needs_warns(self) -> None:
-        with self.assertWarnsRegex(UserWarning, "timeout without replicas"):
+        with self.assertWarnsRegex(UserWarning, "timeout without replicas") as warning:
             self.client.durable(timeout=5)
+        self.assertEqual(warning.filename, __file__)
         with self.assertWarnsRegex(UserWarning, "info without member"):
             self.client.rooms.follow(self.name, create=True, info="ann").close()

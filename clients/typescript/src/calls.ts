@@ -1,8 +1,8 @@
 import { IDEMPOTENT, NUMBERED, READS } from './commands.js';
 import { type CommandOptions, type Envelope, envelopeOf, withWait } from './envelope.js';
-import { SynapError, closedError, messageOf, notify, report, unanswered } from './errors.js';
+import { SynapError, closedError, messageOf, report, unanswered } from './errors.js';
 import { randomId } from './json.js';
-import { type Answer, type Cancel, type Channel, type LinkUser, errorOf, warnOfIgnored } from './link.js';
+import { type Answer, type Cancel, type Channel, type LinkUser, errorOf } from './link.js';
 import { backoff, onAbort, timeoutOf, waitOf } from './options.js';
 import { REMOVES, reverseOf } from './removals.js';
 import { type Sequence, Sessions } from './sessions.js';
@@ -38,7 +38,6 @@ interface Call extends Envelope {
   ending?: Failure;
   timer?: ReturnType<typeof setTimeout>;
   cancel?: Cancel;
-  onIgnored: CommandOptions['onIgnored'];
   finish(error: SynapError | undefined, result?: unknown): void;
 }
 
@@ -180,7 +179,6 @@ export class Calls implements LinkUser {
         attempts: 0,
         sent: false,
         doubt: false,
-        onIgnored: options.onIgnored,
         finish: (error, result) => {
           clearTimeout(call.timer);
           unwatch();
@@ -278,8 +276,6 @@ export class Calls implements LinkUser {
   #answered(call: Call, answer: Answer): void {
     if (answer.success) {
       this.#refusals = 0;
-      if (!call.onIgnored) warnOfIgnored(call.command, answer);
-      else if (answer.ignored?.length) notify(call.onIgnored, answer.ignored);
       return call.finish(undefined, answer.payload);
     }
     const error = errorOf(answer);

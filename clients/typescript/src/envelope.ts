@@ -10,8 +10,6 @@ export interface CommandOptions extends CallOptions {
   replicasTimeoutMs?: number;
   /** The W3C trace context of the call. */
   traceparent?: string;
-  /** Receives the arguments that the server does not know. Default: log a warning. */
-  onIgnored?: (names: string[]) => void;
 }
 
 export interface Envelope {

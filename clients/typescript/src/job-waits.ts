@@ -4,7 +4,6 @@ import type { CommandOptions } from './envelope.js';
 import { SynapError, checkOptions, positive, unanswered } from './errors.js';
 import { camel } from './fields.js';
 import type { JobRun } from './jobs.js';
-import { warnOfIgnored } from './link.js';
 import { backoff, onAbort } from './options.js';
 import { pause } from './worker.js';
 
@@ -31,7 +30,7 @@ export class JobTimeoutError extends SynapError {
 }
 
 /** The timeout of a wait covers all its calls. */
-export type WaitCallOptions = Omit<CommandOptions, 'timeoutMs' | 'onIgnored'>;
+export type WaitCallOptions = Omit<CommandOptions, 'timeoutMs'>;
 
 /** The longest wait that the server accepts. */
 const WAIT_MS_MAX = 60_000;
@@ -74,14 +73,12 @@ export class JobWaits {
     }
   }
 
-  /** Waits until `isWanted` accepts the run. Returns false when the signal aborts, or if the server cannot wait. */
+  /** Waits until `isWanted` accepts the run. Returns false when the signal aborts. */
   async until(id: () => string, isWanted: (run: JobRun) => boolean, signal: AbortSignal): Promise<boolean> {
-    let canWait = true;
-    const options = { signal, onIgnored: () => (canWait = false) };
-    for (let failures = 0; canWait && !signal.aborted;) {
+    for (let failures = 0; !signal.aborted;) {
       const [waitMs, sentAt] = [this.#open < LONG_WAITS_MAX ? WAIT_MS_MAX : SHORT_WAIT_MS, performance.now()];
       try {
-        if (isWanted(await this.#ask('jobs.get_run', { id: id() }, waitMs, options))) return true;
+        if (isWanted(await this.#ask('jobs.get_run', { id: id() }, waitMs, { signal }))) return true;
       } catch (error) {
         // The history can lack the job for a moment, and the worker reports an outage itself.
         if (!(error instanceof SynapError)) throw error;
@@ -128,27 +125,25 @@ export class JobWaits {
     checkOptions('the wait for a job', call, 'signal durability replicas replicasTimeoutMs traceparent');
     let failure: SynapError | undefined;
     let failures = 0;
-    let canWait = true;
-    const onIgnored = (names: string[]) => {
-      canWait &&= !names.includes('wait_ms');
-      warnOfIgnored('jobs.run', { ignored: names.filter((name) => name !== 'wait_ms') });
-    };
+    let completed: JobRun<R> | undefined;
     for (;;) {
       const sentAt = performance.now();
       const leftMs = Math.max(1, Math.ceil(deadline - sentAt));
       const waitMs = Math.min(leftMs, WAIT_MS_MAX);
-      const options = { ...call, onIgnored, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
+      const options = { ...call, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
       try {
         const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
         if (run.status === 'completed') {
-          // Without a wait, the reply to the start of an existing job lacks the result.
-          if (canWait || !start) return run;
-          start = undefined;
+          // A server of version 1.1 answers the key of a completed job without the result.
+          if (!start || 'result' in run) return run;
+          [start, completed] = [undefined, run];
           continue;
         }
         if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
         start = failure = undefined;
       } catch (error) {
+        // The run has just left the history.
+        if (completed && error instanceof SynapError && error.code === 'JOB_NOT_FOUND') return completed;
         if (!isTransient(error)) throw error;
         failure = error;
       }

@@ -67,7 +67,7 @@ export class JobWorker extends QueueWorker {
     if (verb !== 'ack' || !args) return super.settleOne(receipt, settlement);
     try {
       const report = { type: this.#type, receipt, ...args };
-      const { status } = await this.synap.command<JobRun>('jobs.report', report, { onIgnored() {} });
+      const { status } = await this.synap.command<JobRun>('jobs.report', report);
       if (status === 'completed') return undefined;
     } catch (error) {
       if (!(error instanceof SynapError)) throw error;

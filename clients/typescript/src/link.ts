@@ -1,4 +1,4 @@
-import { SynapError, messageOf, notify, warn } from './errors.js';
+import { SynapError, messageOf, notify } from './errors.js';
 import { stringifyJson } from './json.js';
 import { type Settings, backoff, tokenOf } from './options.js';
 import { Outages } from './outages.js';
@@ -14,8 +14,6 @@ export interface Answer {
   payload: unknown;
   error: string;
   code: string;
-  /** Arguments that the command does not know. */
-  ignored?: string[];
 }
 
 /** Ends the wait of a request. `onUnsupported` is called if the server cannot do that. */
@@ -59,11 +57,6 @@ export function errorOf(answer: Pick<Answer, 'code' | 'error'>): SynapError {
 /** Another address can be better, if this one is a replica or has no leader. */
 export function takesNoWrites({ servers }: Settings, answer: Answer): boolean {
   return (answer.code === 'READ_ONLY' || answer.code === 'NO_LEADER') && servers.all.length > 1;
-}
-
-/** Logs a misspelt argument. */
-export function warnOfIgnored(command: string, { ignored }: Pick<Answer, 'ignored'>): void {
-  if (ignored?.length) warn(`${command} does not know the argument ${ignored.join(', ')}`);
 }
 
 /** The close code of a connection that the application's backend has refused. */

@@ -1,6 +1,6 @@
 import { envelopeOf } from './envelope.js';
 import { SynapError, handlerFailed, notify, positive, report } from './errors.js';
-import { type Answer, type Link, type LinkUser, type Message, errorOf, warnOfIgnored } from './link.js';
+import { type Answer, type Link, type LinkUser, type Message, errorOf } from './link.js';
 import { backoff } from './options.js';
 
 export interface Gap {
@@ -216,7 +216,6 @@ export class Live implements Subscription {
     this.#isOpen = true;
     this.#isLimited = false;
     this.#link.outages.end(this);
-    warnOfIgnored(this.#command, answer);
     const opened = answer.payload as Opened & Record<string, unknown>;
     const positions = opened.partitions ?? [opened];
     const lost = positions.some((each) => each.recovered === false);

@@ -230,12 +230,12 @@ test('a runtime without WebSocket is told what to do', async () => {
   expect((await failure(client().kv.get('k'))).message).toContain('--experimental-websocket');
 });
 
-test('a misspelt argument is logged', async () => {
-  const synap = client();
-  const warn = vi.spyOn(console, 'warn').mockImplementationOnce(() => {});
-  await synap.command('kv.set', { key: name(), value: 'v', tll: 5 });
-  expect(warn).toHaveBeenCalledExactlyOnceWith('synap-client: kv.set does not know the argument tll');
-  warn.mockClear();
+test('a misspelt argument is refused', async () => {
+  const [synap, key] = [client(), name()];
+  const error = await failure(synap.command('kv.set', { key, value: 'v', tll: 5 }));
+  expect(error.code).toBe('INVALID_ARGUMENT');
+  expect(error.message).toContain("unknown field 'tll'; nearest is 'ttl'");
+  expect(await synap.kv.exists(key)).toBe(false);
 });
 
 test.each([

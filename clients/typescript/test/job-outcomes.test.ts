@@ -6,22 +6,15 @@ import { all, client, failure, gate, name, proxied, range } from './support.js';
 const HOUR_MS = 3_600_000;
 const quiet = { onError: () => {} };
 
-/** A client that records its commands. The server ignores an argument in `unknown`, as version 1.1 would. */
+/** A client that records its commands. It drops the arguments in `unknown`, as a server of version 1.1 would. */
 function recording(...unknown: string[]): [Synap, string[]] {
   const commands: string[] = [];
   class Recorder extends WebSocket {
-    constructor(...args: ConstructorParameters<typeof WebSocket>) {
-      super(...args);
-      // The reply lists the ignored argument under the name that the client has sent.
-      this.addEventListener('message', (event) => {
-        const text = unknown.reduce((reply, each) => reply.replace(`"no_${each}"`, `"${each}"`), String(event.data));
-        Object.defineProperty(event, 'data', { value: text });
-      });
-    }
-
     override send(text: string): void {
       commands.push((JSON.parse(text) as { command: string }).command);
-      super.send(unknown.reduce((renamed, each) => renamed.replace(`"${each}"`, `"no_${each}"`), text));
+      super.send(
+        JSON.stringify(JSON.parse(text), (key, value: unknown) => (unknown.includes(key) ? undefined : value)),
+      );
     }
   }
   return [client({ WebSocket: Recorder }), commands];
@@ -201,19 +194,6 @@ describe('cancellation', () => {
     const watched = () => expect.poll(() => commands.filter((each) => each === 'jobs.get_run').length);
     synap.jobs.worker(type, () => watched().toBeGreaterThan(1));
     await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ acked: 1 });
-  });
-
-  test('a worker asks a server without wait_ms only once', async () => {
-    const [synap, commands] = recording('wait_ms');
-    const { type, queue } = await declared(synap, { attemptsMax: 100 });
-    await synap.jobs.run(type);
-    const count = (command: string) => commands.filter((each) => each === command).length;
-    const worker = synap.jobs.worker(type, () => expect.poll(() => count('queue.extend')).toBeGreaterThan(0), {
-      leaseMs: 4_000,
-    });
-    await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ acked: 1 });
-    await worker.close();
-    expect(count('jobs.get_run')).toBe(1);
   });
 });
 

@@ -56,20 +56,26 @@ test('each kind of call warns of an option that it does not read', async () => {
     await synap.kv.set(id, 'v', untyped(60));
     await synap.kv.get(id, untyped({ timeout: 5, unset: undefined }));
     await synap.http('GET', '/health', untyped({ params: {} }));
-    await synap.queues.messages(id, untyped({ status: 'ready' })).next();
     await synap.rooms.follow(id, () => {}, untyped({ create: true, offset: 1 })).ready;
     await synap.queues.worker(id, () => {}, untyped({ prefetch: 2, concurency: 2 })).close();
     synap.jobs.worker(id, () => {}, untyped({ returnsResult: true, attempts: 2 }));
-    await synap.jobs.runAndWait(id, null, untyped({ delay: 5 }));
   });
   expect(warnings).toEqual([
     'the options of a call must be an object, not a number',
     'kv.get ignores the option timeout',
     'http ignores the option params',
-    'queue.messages does not know the argument status',
     'stream.subscribe ignores the option offset',
     'a worker ignores the option concurency',
     'a worker ignores the option attempts',
-    'jobs.run does not know the argument delay',
   ]);
+});
+
+test('an unknown option that is sent to the server fails the call', async () => {
+  const [synap, id] = [client(), name()];
+  await synap.queues.create(id);
+  await synap.jobs.createType(id);
+  await expect(synap.queues.messages(id, untyped({ status: 'ready' })).next()).rejects.toThrow(
+    "unknown field 'status'",
+  );
+  await expect(synap.jobs.runAndWait(id, null, untyped({ delay: 5 }))).rejects.toThrow("unknown field 'delay'");
 });

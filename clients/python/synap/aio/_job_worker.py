@@ -86,7 +86,7 @@ class AsyncJobWorker(AsyncQueueWorker):
         """Returns whether the job has ended. A server without `complete` only stores the result."""
         try:
             named = {"receipt": delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
-            run, _ = await self._call.without_warning("jobs.report", type=self._type, **named)
+            run = await self._call("jobs.report", type=self._type, **named)
             return bool(run["status"] == "completed")
         except (SynapError, TypeError, ValueError) as error:
             if isinstance(error, SynapError) and error.code not in _RESULT_REFUSED:
@@ -123,7 +123,7 @@ class AsyncJobWorker(AsyncQueueWorker):
             wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
             sent = time.monotonic()
             try:
-                run, ignored = await call.without_warning("jobs.get_run", id=id, wait_ms=millis(wait))
+                run = await call("jobs.get_run", id=id, wait_ms=millis(wait))
             except SynapError as error:
                 # The history can lack the job for a moment, and the worker reports an outage itself.
                 log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
@@ -132,8 +132,6 @@ class AsyncJobWorker(AsyncQueueWorker):
                     id = direct_run_id(self._type, delivery)
                 elif run["status"] == "cancelled":
                     return self._abandon(attempt)
-                if ignored:
-                    return
             failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 await over.wait(pause(failures, BACKOFF))

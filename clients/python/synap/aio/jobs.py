@@ -9,7 +9,7 @@ from typing import Literal
 
 from .._options import pause
 from .._values import Duration, Fields, Json, arguments, checked, millis, record, seconds
-from ..errors import IndeterminateError, JobFailedError, JobTimeoutError, SynapError, UnavailableError
+from ..errors import IndeterminateError, JobFailedError, JobTimeoutError, RejectedError, SynapError, UnavailableError
 from ._caller import TIMEOUT_MAX, AsyncCaller
 from ._job_worker import BACKOFF, WAIT_SECONDS_MAX, AsyncJobWorker, direct_run_id
 from ._runtime import AsyncCancellation, AsyncHandler, sleep
@@ -312,6 +312,7 @@ class AsyncJobs:
 
     async def _poll(self, id: str, timeout: float, deadline: float, start: Fields | None) -> JobRun:
         failure: SynapError | None = None
+        completed: JobRun | None = None
         failures = 0
         while True:
             left = max(0, deadline - (sent := time.monotonic()))
@@ -319,17 +320,22 @@ class AsyncJobs:
             call = replace(self._call, timeout=min(left - wait + _REPLY_SECONDS, TIMEOUT_MAX))
             try:
                 command, named = ("jobs.run", start) if start else ("jobs.get_run", {"id": id})
-                run, ignored = await call.without_warning(command, **named, wait_ms=millis(wait))
+                run = await call(command, **named, wait_ms=millis(wait))
             except (IndeterminateError, UnavailableError) as error:
                 if error.code == "CLIENT_CLOSED":
                     raise
                 failure = error
+            except RejectedError as error:
+                # The run can just have left the history.
+                if completed is None or error.code != "JOB_NOT_FOUND":
+                    raise
+                return completed
             else:
                 if run.get("status") == "completed":
                     # Without a wait, the reply to the start of an existing job lacks the result.
-                    if not start or not (ignored or time.monotonic() >= sent + wait):
+                    if not start or "result" in run:
                         return record(JobRun, run)
-                    start = None
+                    start, completed = None, record(JobRun, run)
                     continue
                 if run.get("status") in ("dead", "cancelled", "unknown"):
                     raise JobFailedError(record(JobRun, run))
