@@ -87,16 +87,21 @@ find_jdk() {
     return 1
 }
 
-# Runs Maven on a JDK 25, if there is one. Only then does it compile all modules in its own JVM,
-# instead of starting javac twice for each.
-maven_with_javac() {
-    local jdk
-    if jdk=$(find_jdk); then
-        JAVA_HOME=$jdk MAVEN_OPTS="$maven_javac_options ${MAVEN_OPTS:-}" mvn -Dtoolchain.jdk.mode=IfMatch "$@"
-    else
-        mvn "$@"
+# Debian and conda-forge have no Maven 3.10, so an older Maven fetches it from Maven Central.
+install_maven() {
+    local version=3.10.3
+    from_debian maven:mvn
+    if mvn --version | grep -E 'Apache Maven 3\.[0-9]\.' >/dev/null; then
+        mkdir -p "$tools/bin"
+        (cd / && mvn --quiet dependency:unpack "-Dartifact=org.apache.maven:apache-maven:$version:tar.gz:bin" \
+            "-DoutputDirectory=$tools" "-DmarkersDirectory=$tools")
+        ln -sf "$tools/apache-maven-$version/bin/mvn" "$tools/bin"
+        hash -r
     fi
 }
+
+# Runs Maven with the options for compiling all modules in its JVM.
+maven_with_javac() { MAVEN_OPTS="$maven_javac_options ${MAVEN_OPTS:-}" mvn "$@"; }
 maven_javac_options='--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -Xms768m -XX:MetaspaceSize=256m'
 
 # What the tests with the tag ci compare with, or use as a client.
@@ -104,7 +109,8 @@ install_peers() {
     local browsers=(chromium)
     # The console's tests prefer it. Ubuntu has no such package.
     if grep -qsx ID=debian /etc/os-release; then browsers+=(chromium-headless-shell); fi
-    from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
+    install_maven
+    from_debian redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
         python3-redis python3-celery python3-rq procps:ps gcc:cc libc6-dev
     install_python
     from_npm tests/oidc

@@ -17,3 +17,9 @@ runs:
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none
+
+    - shell: bash
+      run: |
+        source .ci/install.sh
+        install_maven
+        echo "$PWD/target/tools/bin" >>"$GITHUB_PATH"
