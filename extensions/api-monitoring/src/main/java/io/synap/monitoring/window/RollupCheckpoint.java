@@ -47,7 +47,7 @@ record RollupCheckpoint(
      * The cumulative counters of the rollup.
      *
      * @param folded the records that were aggregated
-     * @param late the records counted in a later window, because theirs was closed
+     * @param late the records whose window was closed
      * @param future the records counted at their arrival, because their time was too far ahead
      * @param lostBatches batches that were corrupt or were removed before they were read
      */

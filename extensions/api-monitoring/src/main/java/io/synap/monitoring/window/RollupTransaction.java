@@ -33,6 +33,9 @@ final class RollupTransaction {
     /** The maximum clock skew by which a sender may be ahead of the server. */
     static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
 
+    /** An older record is a backfill, which would falsify the current metrics and their alerts. */
+    private static final long DISPLACEMENT_MILLIS_MAX = 3_600_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);
 
     /** Limits the input per transaction, so that other projects are not starved. */
@@ -74,6 +77,7 @@ final class RollupTransaction {
     private long heapBytes;
     private long aggregatedRecords;
     private long lateRecords;
+    private long backfilledRecords;
     private long futureRecords;
     private long lostBatches;
     private long sealedWindows;
@@ -252,6 +256,10 @@ final class RollupTransaction {
                 long millis = record.timeMillis();
                 if (millis < earliest) {
                     millis = Math.min(millis + record.durationMicros() / 1000, receivedMillis);
+                    if (millis < earliest - DISPLACEMENT_MILLIS_MAX) {
+                        backfilledRecords++;
+                        return;
+                    }
                     lateRecords += millis < earliest ? 1 : 0;
                 } else if (millis > receivedMillis + CLOCK_SKEW_MILLIS_MAX) {
                     millis = receivedMillis;
@@ -288,7 +296,7 @@ final class RollupTransaction {
         }
         RollupCheckpoint.Counts counts = previousCheckpoint
                 .counts()
-                .plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords, futureRecords, lostBatches));
+                .plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords + backfilledRecords, futureRecords, lostBatches));
         rollupStore.commit(
                 previousCheckpoint,
                 changedWindows.values(),
@@ -301,7 +309,7 @@ final class RollupTransaction {
                         open,
                         counts));
         counters.aggregated.add(aggregatedRecords - lateRecords - futureRecords);
-        counters.late.add(lateRecords);
+        counters.late.add(lateRecords + backfilledRecords);
         counters.future.add(futureRecords);
         counters.lostBatches.add(lostBatches);
     }

@@ -128,6 +128,14 @@ class RequestWindowsTest {
     }
 
     @Test
+    void backfillOfOldRequestsDoesNotCountInTheCurrentMetrics() {
+        traffic.at(3 * HOUR);
+        traffic.send(request(now() - 2 * HOUR, "/old", 500, 1), request(now(), "/new", 200, 1));
+
+        assertThat(traffic.status()).isEqualTo("1 1 0 0");
+    }
+
+    @Test
     void longLateAndFutureRequestsCountInTheNearestOpenWindow() {
         traffic.at(HOUR + 30_000);
         traffic.send(
