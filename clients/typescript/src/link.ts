@@ -63,8 +63,8 @@ export function takesNoWrites({ servers }: Settings, answer: Answer): boolean {
 const HOOK_REFUSED = 4430;
 
 const NO_WEBSOCKET =
-  'this runtime has no WebSocket; use Node.js 22, start Node.js 20 with --experimental-websocket, ' +
-  "or set the option WebSocket. Without workers and subscriptions, transport: 'http' is enough";
+  'this runtime has no WebSocket; set the option WebSocket. ' +
+  "Without workers and subscriptions, transport: 'http' is enough";
 
 /** One WebSocket at a time: connects, logs in, tests a silent connection, and reconnects. */
 export class Link implements Channel {

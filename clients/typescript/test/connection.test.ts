@@ -227,7 +227,7 @@ test('close waits for earlier calls and refuses later ones', async () => {
 test('a runtime without WebSocket is told what to do', async () => {
   vi.stubGlobal('WebSocket', undefined);
   onTestFinished(() => void vi.unstubAllGlobals());
-  expect((await failure(client().kv.get('k'))).message).toContain('--experimental-websocket');
+  expect((await failure(client().kv.get('k'))).message).toContain('set the option WebSocket');
 });
 
 test('a misspelt argument is refused', async () => {
