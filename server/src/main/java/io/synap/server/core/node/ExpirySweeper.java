@@ -17,6 +17,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Expired keys are invisible to reads and writes immediately; the sweeper only frees their memory. Leases, delays
  * and retention are enforced here, so they can be late by one interval. While the server is idle, the thread sleeps
  * until the next deadline.
+ *
+ * <p>The thread also seals and evicts while the data exceeds {@code memory.max}, so that a lowered limit takes effect
+ * without writes.
  */
 public final class ExpirySweeper implements AutoCloseable {
     /** The maximum number of steps on one shard before the sweeper moves to the next shard. */
@@ -87,6 +90,8 @@ public final class ExpirySweeper implements AutoCloseable {
             for (int index = 0; index < HashSlots.SHARDS && isPrimary && !closed; index++) {
                 hasMore |= expireDueItems(access, index);
             }
+            // Expired keys go first, so that no live key is evicted in their place.
+            hasMore = hasMore || (isPrimary && freeExcessMemory(access));
             access.endBatch();
             if (!hasMore) {
                 long untilNext = TimeUnit.MILLISECONDS.toNanos(Math.max(1, nextDeadline - access.now()));
@@ -117,6 +122,16 @@ public final class ExpirySweeper implements AutoCloseable {
             steps++;
         }
         return steps == RECLAIM_STEPS_MAX;
+    }
+
+    /** Returns whether it has freed memory. */
+    private static boolean freeExcessMemory(ShardAccessor access) {
+        try {
+            return access.freeExcessMemory();
+        } catch (SynapException e) {
+            // The log is full, a shard is busy, or the node no longer accepts writes. The next round retries.
+            return false;
+        }
     }
 
     /** Processes a shard's due items; returns whether more may be due. */

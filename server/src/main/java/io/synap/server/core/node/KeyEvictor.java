@@ -46,7 +46,7 @@ final class KeyEvictor {
 
     /**
      * Bounds the catch-up after the memory limit was lowered: a write stops after this many evictions once it has freed
-     * its own size. Later writes continue.
+     * its own size. {@link ExpirySweeper} continues, in steps of the same size.
      */
     private static final int CATCH_UP_EVICTIONS_MAX = 500;
 

@@ -1095,6 +1095,11 @@ public final class ShardAccessor {
         admission.admitRemoval();
     }
 
+    /** See {@link WriteAdmissionControl#freeExcessMemory}. */
+    boolean freeExcessMemory() {
+        return admission.freeExcessMemory(this);
+    }
+
     /**
      * Checks the node's role in each step of a long write. A leader that has stepped down must fail the request
      * promptly, because a forwarding member waits only a few seconds.

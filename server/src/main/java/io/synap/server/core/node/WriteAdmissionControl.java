@@ -517,6 +517,27 @@ final class WriteAdmissionControl {
     }
 
     /**
+     * Frees a bounded part of the data above {@code memory.max}, as a write would: it seals events, and then evicts
+     * keys. Returns whether it has freed memory. The ceiling of {@link ProcessMemoryGuard} is ignored, because it can
+     * fall for a moment, while a snapshot or a reply holds memory.
+     */
+    boolean freeExcessMemory(ShardAccessor access) {
+        long maxBytes = budget.maxBytes();
+        long excessBytes = maxBytes == 0 ? 0 : budget.usedBytes() - maxBytes;
+        if (excessBytes <= 0 || !hasDiskSpace()) {
+            return false;
+        }
+        NodeHistory history = node.history();
+        if (history.sealToFreeMemory(Math.min(excessBytes, EVICTED_BYTES_PER_STEP), /* mayWait= */ false, access)) {
+            return true;
+        }
+        // No key is evicted for events that only wait for the disk.
+        return !history.canFreeMemoryBySealing()
+                && evictor.freeMemory(
+                        /* neededBytes= */ 0, -excessBytes, /* sparedKey= */ 0, /* sparedLength= */ 0, access);
+    }
+
+    /**
      * Like {@link #estimateBytes}. On a full disk, a change of an existing room's settings counts as a removal, because
      * a shorter retention frees space.
      */

@@ -203,9 +203,12 @@ class LeadershipTransferTest {
         for (String name : VOTERS) {
             call(name, "CONFIG SET maxmemory 16mb");
         }
+        // The leader evicts without a write, and the followers apply its evictions.
+        Eventually.until(
+                () -> VOTERS.stream().noneMatch(name -> node(name).budget().exceedsMax()));
         assertThat(post("drain", "{'node':'" + awaitLeader() + "'}")).startsWith("200");
         String next = awaitLeader();
-        Eventually.holds(() -> call(next, "SET one more").equals("OK"));
+        Eventually.holds(() -> call(next, "SETRANGE larger 2000000 x").equals("2000001"));
         assertThat(node(next).evictedKeys()).isPositive();
     }
 

@@ -47,6 +47,21 @@ class HistoryLimitsTest {
         }
     }
 
+    @Test
+    void loweredMemoryLimitSpillsStreamEventsToDiskWithoutAWriteAndEvictsNoKey() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=64mb", "memory.policy=allkeys-lru")) {
+            var _ = server.redis.call("SETRANGE", "key", "10000000", "x");
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            server.append("r", 0, 12 * EVENTS_PER_MB);
+
+            assertThat(server.redis.call("CONFIG", "SET", "maxmemory", "16mb")).isEqualTo("OK");
+
+            Eventually.until(() -> !server.node().budget().exceedsMax());
+            assertThat(server.node().evictedKeys()).isZero();
+            server.assertHas("r", 0, 12 * EVENTS_PER_MB);
+        }
+    }
+
     /** A reply shares a large event that is in memory, but needs a copy of a sealed one. */
     @Test
     void xrangeOfLargeOnDiskEventsFailsIfReplyExceedsOutputBufferLimit() throws IOException {
