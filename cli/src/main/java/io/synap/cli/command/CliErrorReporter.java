@@ -29,12 +29,8 @@ public final class CliErrorReporter {
     /** Reports the failure of a command. */
     public int report(Exception failure, CommandLine line) {
         return switch (failure) {
-            case SynapClientException clientError ->
-                print(
-                        line.getErr(),
-                        clientError.code() + " " + clientError.detail(),
-                        hintOf(clientError),
-                        ExitCodes.of(clientError));
+            case SynapClientException clientError -> report(clientError, clientError.detail(), line);
+            case FailedLinesException lines -> report(lines.failure(), String.valueOf(lines.getMessage()), line);
             case ParameterException usageError -> UsageErrorReporter.report(usageError, this);
             case UncheckedIOException io -> report(Objects.requireNonNull(io.getCause()), line);
             case IOException io -> report(io, line);
@@ -48,6 +44,10 @@ public final class CliErrorReporter {
                         "this is a bug in the command line; please report it with the command that you used",
                         ExitCodes.FAULT);
         };
+    }
+
+    private int report(SynapClientException failure, String detail, CommandLine line) {
+        return print(line.getErr(), failure.code() + " " + detail, hintOf(failure), ExitCodes.of(failure));
     }
 
     private static String hintOf(SynapClientException failure) {

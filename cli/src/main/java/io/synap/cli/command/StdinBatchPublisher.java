@@ -4,17 +4,14 @@ import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
-import io.synap.client.wire.Value;
 import java.io.InputStream;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Publishes the lines of standard input in pipelined batches. Immutable.
+ * Publishes the lines of standard input in batches. Immutable.
  *
  * @param isJson whether a line is a JSON object with API fields, rather than just the payload
  * @param size the maximum number of lines per request
@@ -25,8 +22,10 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
     private static final CliParameter<Boolean> LINES =
             CliParameter.flag("--lines", "", "Read standard input: each non-blank line is published unchanged.");
     private static final CliParameter<Long> SIZE = CliParameter.number(
-                    "--batch-size N", "", "Number of lines per call; default: 500.")
-            .withDefault(500L);
+                    "--batch-size N",
+                    "",
+                    "Maximum number of lines per call; default: " + LineBatchSender.LINES_DEFAULT + ".")
+            .withDefault(LineBatchSender.LINES_DEFAULT);
 
     public static final List<CliParameter<?>> PARAMETERS = List.of(BATCH, LINES, SIZE, InputEncoding.NAME);
 
@@ -69,34 +68,17 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
             CliOutput output,
             String content,
             Consumer<CliRequestBuilder> defaults,
-            Function<List<CliRequestBuilder>, CompletionStage<Value>> sender) {
+            Function<List<CliRequestBuilder>, CompletionStage<?>> sender) {
         if (size < 1) {
             throw new IllegalArgumentException("'--batch-size' must be at least 1");
         }
-        InputLineReader input = new InputLineReader(in, encoding);
         try (ProgressBar progress = output.progress("publish", 0)) {
-            CliInFlightLimiter flightLimiter = new CliInFlightLimiter(progress);
-            List<CliRequestBuilder> lines = new ArrayList<>();
-            Optional<byte[]> line = input.next();
-            while (line.isPresent()) {
-                lines.add(parseLine(line.get(), input.lineNumber(), content));
-                defaults.accept(lines.getLast());
-                // When no more input is available, a partial batch is sent and awaited, so that a slow producer's lines
-                // are not delayed.
-                boolean isInputIdle = !input.isReady();
-                if (lines.size() == size || isInputIdle) {
-                    flightLimiter.add(sender.apply(lines), lines.size());
-                    lines = new ArrayList<>();
-                }
-                if (isInputIdle) {
-                    flightLimiter.finish();
-                }
-                line = input.next();
-            }
-            if (!lines.isEmpty()) {
-                flightLimiter.add(sender.apply(lines), lines.size());
-            }
-            flightLimiter.finish();
+            new LineBatchSender<>("published", size, sender, progress)
+                    .sendAll(new InputLineReader(in, encoding), (line, number) -> {
+                        CliRequestBuilder fields = parseLine(line, number, content);
+                        defaults.accept(fields);
+                        return fields;
+                    });
             return progress.done();
         }
     }

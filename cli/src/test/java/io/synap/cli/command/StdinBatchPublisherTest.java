@@ -7,6 +7,7 @@ import io.synap.cli.output.AnsiStyle;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.OutputFormat;
 import io.synap.client.error.ClientFault;
+import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import java.io.ByteArrayInputStream;
@@ -62,16 +63,21 @@ class StdinBatchPublisherTest {
     }
 
     @Test
-    void failedBatchStillPrintsCountOfLinesPublishedSoFar() {
+    void batchWithAnUnknownOutcomeIsNamedAndIsTheLastThatIsSent() {
         StdinBatchPublisher options = options(false, 2);
-        assertThatThrownBy(() -> send(options, lines(8))).isInstanceOf(SynapClientException.class);
+        assertThatThrownBy(() -> send(options, lines(8)))
+                .hasMessageStartingWith("lines 5 to 6: ")
+                .hasMessageEndingWith("; the lines before them were published")
+                .hasCauseInstanceOf(IndeterminateException.class);
+        assertThat(calls).containsExactly(2, 2, 2);
         assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("publish  4 in ");
     }
 
     @Test
     void invalidJsonErrorIncludesLineNumber() {
         StdinBatchPublisher options = options(true, 500);
-        assertThatThrownBy(() -> send(options, "{\"payload\":1}\n\n[1]\n")).hasMessage("line 3 is not a JSON object");
+        assertThatThrownBy(() -> send(options, "{\"payload\":1}\n\n[1]\n"))
+                .hasMessage("line 3 is not a JSON object; the lines before it were published");
         assertThatThrownBy(() -> send(options, "{“payload”:1}"))
                 .hasMessageStartingWith("line 1 is not valid JSON: Unexpected character ('“'");
     }
