@@ -168,7 +168,7 @@ final class CommandTranslator {
 
     private static String checkedPolicy(PropagatedCommand command, String option) {
         if (!POLICIES.contains(option)) {
-            throw new FollowException("Synap does not know the option " + option + " of " + command.describe());
+            throw new ImportAbortedException("Synap does not know the option " + option + " of " + command.describe());
         }
         return option;
     }

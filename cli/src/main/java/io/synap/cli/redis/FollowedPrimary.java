@@ -52,10 +52,11 @@ final class FollowedPrimary implements AutoCloseable {
         link = new PrimaryLink(node.address, settings, output);
         applier = new ReplicationApplier(
                 link,
-                RedisImportTarget.of(synap, /* replaces= */ true),
-                expiry,
-                new CommandTranslator(output),
-                ownKeys);
+                new CommandReplayer(
+                        RedisImportTarget.of(synap, /* replaces= */ true),
+                        expiry,
+                        new CommandTranslator(output),
+                        ownKeys));
     }
 
     /** Reads the primary's replication offset, and runs an additional check on the same connection. */
@@ -69,7 +70,7 @@ final class FollowedPrimary implements AutoCloseable {
             pollConnection = node;
             Map<String, String> info = node.info("replication");
             if (!"master".equals(info.get("role"))) {
-                throw new FollowException("Redis at " + node.address + " has become a replica");
+                throw new ImportAbortedException("Redis at " + node.address + " has become a replica");
             }
             check.accept(node);
             if (link.replicationId().equals(info.get("master_replid"))) {

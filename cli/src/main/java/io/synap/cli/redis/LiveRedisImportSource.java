@@ -10,7 +10,6 @@ import io.synap.protocol.rdb.RdbValueElement;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -74,8 +73,8 @@ final class LiveRedisImportSource implements RedisImportSource {
     }
 
     @Override
-    public Optional<String> missingSlots() {
-        return nodes.missingSlots();
+    public void reportOmissions(RedisImportCheckpoint results) {
+        nodes.missingSlots().ifPresent(results::skipSlots);
     }
 
     /** Lists the non-empty databases with INFO. If INFO is refused, probes the default databases with SELECT. */

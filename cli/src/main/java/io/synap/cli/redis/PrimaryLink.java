@@ -83,7 +83,7 @@ final class PrimaryLink implements AutoCloseable {
             snapshotOffset = receivedOffset;
             receiveSnapshot(primary);
         } catch (SynapClientException e) {
-            throw new FollowException(
+            throw new ImportAbortedException(
                     "Redis at " + address + " did not send its snapshot: " + e.code() + " " + e.detail(), e);
         }
         while (!isClosed) {
@@ -184,8 +184,9 @@ final class PrimaryLink implements AutoCloseable {
                 CliRespConnection primary = connect();
                 String[] reply = resync(primary, replicationId, receivedOffset + 1);
                 if (!reply[0].equals("+CONTINUE")) {
-                    throw new FollowException("Redis at " + address + " cannot continue at offset " + receivedOffset
-                            + ": it has restarted, or its repl-backlog-size is too small for the interruption");
+                    throw new ImportAbortedException(
+                            "Redis at " + address + " cannot continue at offset " + receivedOffset
+                                    + ": it has restarted, or its repl-backlog-size is too small for the interruption");
                 }
                 replicationId = reply.length > 1 ? reply[1] : replicationId;
                 output.note("reconnected to " + address + " with a partial resync at offset " + receivedOffset);
@@ -195,7 +196,7 @@ final class PrimaryLink implements AutoCloseable {
                 Objects.requireNonNull(connection).close();
             }
         }
-        throw new FollowException(
+        throw new ImportAbortedException(
                 "the connection to Redis at " + address + " is lost: " + lastFailure.detail(), lastFailure);
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A command in the Redis replication stream. Its arguments are mutable. Confined to one thread.
+ * A command in the replication stream or an append-only file of Redis. Its arguments are mutable. Confined to one thread.
  *
  * @param words the command name and its arguments
  * @param bytes the RESP-encoded size, by which a received command advances the replication offset
@@ -42,13 +42,16 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
     /** Reads an array of bulk strings, the only form that a primary sends. */
     static PropagatedCommand read(InputStream in) throws IOException {
         long count = readLength(in, '*');
+        if (count == 0) {
+            throw malformed();
+        }
         long bytes = headBytes(count);
         List<byte[]> words = new ArrayList<>();
         for (long i = 0; i < count; i++) {
             long length = readLength(in, '$');
             bytes += headBytes(length) + length + 2;
             if (bytes > BYTES_MAX) {
-                throw new FollowException("Redis has executed a command of more than " + BYTES_MAX + " bytes");
+                throw new ImportAbortedException("Redis has executed a command of more than " + BYTES_MAX + " bytes");
             }
             byte[] word = new byte[(int) length];
             if (in.readNBytes(word, 0, word.length) < length || in.read() != '\r' || in.read() != '\n') {
@@ -80,8 +83,8 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return Long.toString(number).length() + 3;
     }
 
-    private static FollowException malformed() {
-        return new FollowException("the replication stream is not in the Redis protocol");
+    private static ImportAbortedException malformed() {
+        return new ImportAbortedException("a command is not in the Redis protocol");
     }
 
     String name() {

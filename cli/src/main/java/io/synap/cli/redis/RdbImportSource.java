@@ -89,6 +89,13 @@ final class RdbImportSource implements RedisImportSource {
         return keyCount;
     }
 
+    @Override
+    public void reportOmissions(RedisImportCheckpoint results) {
+        if (file.isAppendOnlyBase()) {
+            results.skip("this is only the base of an append-only directory; import the directory", "all later writes");
+        }
+    }
+
     private String position() {
         return file.position() + " " + Long.toHexString(file.checksum());
     }

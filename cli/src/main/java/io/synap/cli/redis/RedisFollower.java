@@ -88,22 +88,23 @@ final class RedisFollower {
         try (RedisNodeConnections synap = settings.synap().get();
                 StopRequests stopRequests = new StopRequests()) {
             synap.requireAllSlots();
-            checkEmpty(synap);
+            RedisImportTarget target = RedisImportTarget.of(synap, /* replaces= */ true);
+            target.requireNoKeys("--follow");
             try {
-                long evictedAtStart = evictedKeyCount(synap);
+                long evictedAtStart = target.evictedKeyCount().orElse(0);
                 startReplication();
-                follow(synap, stopRequests, evictedAtStart);
+                follow(target, stopRequests, evictedAtStart);
                 // A flush or SWAPDB misses a shard that has migrated meanwhile, without an error.
                 synap.requireAllSlots();
-                var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
+                var _ = target.sync();
                 problem = "";
-            } catch (FollowException | SynapClientException | UncheckedIOException e) {
+            } catch (ImportAbortedException | SynapClientException | UncheckedIOException e) {
                 problem = explain(e);
             } finally {
                 stop();
             }
         }
-        return report(problem, restoreTtls());
+        return report(problem, expiry.resume(settings.synap(), output));
     }
 
     private static void checkPrimary(Node node) {
@@ -121,20 +122,6 @@ final class RedisFollower {
             }
         } catch (SynapClientException e) {
             throw RedisImportCommand.asSourceFailure(e, node.address);
-        }
-    }
-
-    /** Requires an empty target. Extra keys would remain and change the results of replicated commands. */
-    private static void checkEmpty(RedisNodeConnections synap) {
-        for (Node node : synap.all()) {
-            node.scan((names, database) -> {
-                for (byte[] name : names) {
-                    if (!node.isInternalRoom(name)) {
-                        throw new IllegalArgumentException("--follow needs an empty Synap, but it has the key "
-                                + new ImportedKey(database, name, 0) + "; FLUSHALL deletes all keys");
-                    }
-                }
-            });
         }
     }
 
@@ -162,26 +149,26 @@ final class RedisFollower {
     }
 
     /** Returns once a stop has been requested and Synap has caught up with the source. */
-    private void follow(RedisNodeConnections synap, StopRequests stopRequests, long evictedAtStart) {
+    private void follow(RedisImportTarget target, StopRequests stopRequests, long evictedAtStart) {
         while (stopRequests.count() == 0) {
-            var _ = poll(synap, evictedAtStart);
+            var _ = poll(target, evictedAtStart);
             stopRequests.await(POLL_INTERVAL);
         }
-        var _ = poll(synap, evictedAtStart);
+        var _ = poll(target, evictedAtStart);
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
-            throw new FollowException("it was stopped before the snapshot was loaded");
+            throw new ImportAbortedException("it was stopped before the snapshot was loaded");
         }
         output.note("stopping after the source's current offset; Ctrl-C again stops at once");
         // The targets are the primaries' offsets after the stop request. Once all are applied, the write count is
         // recorded (-1 until then). Any further write means that clients still use the source.
         Map<FollowedPrimary, Long> targetOffsets = new HashMap<>();
         long writesAtTarget = -1;
-        while (!poll(synap, evictedAtStart)) {
+        while (!poll(target, evictedAtStart)) {
             primaries.stream()
                     .filter(FollowedPrimary::isCurrent)
                     .forEach(each -> targetOffsets.putIfAbsent(each, each.offset()));
             if (writesAtTarget >= 0 && writesAtLastPoll > writesAtTarget) {
-                throw new FollowException("the source still receives writes");
+                throw new ImportAbortedException("the source still receives writes");
             }
             if (primaries.stream()
                             .allMatch(each ->
@@ -191,7 +178,7 @@ final class RedisFollower {
             }
             stopRequests.await(POLL_INTERVAL);
             if (stopRequests.count() > 1) {
-                throw new FollowException("it was stopped before it had caught up");
+                throw new ImportAbortedException("it was stopped before it had caught up");
             }
         }
     }
@@ -200,22 +187,16 @@ final class RedisFollower {
         return primaries.stream().mapToLong(each -> each.applier.writes()).sum();
     }
 
-    private static long evictedKeyCount(RedisNodeConnections synap) {
-        return synap.all().stream()
-                .mapToLong(node -> Long.parseLong(node.info("stats").getOrDefault("evicted_keys", "0")))
-                .sum();
-    }
-
     /**
      * Polls the primaries, updates the write count, and prints the status. Returns whether it is safe to cut over:
      * Synap has caught up, and there was no write for {@link #QUIET_PERIOD}. Throws if replication has failed.
      */
-    private boolean poll(RedisNodeConnections synap, long evictedAtStart) {
+    private boolean poll(RedisImportTarget target, long evictedAtStart) {
         long start = System.nanoTime();
         for (FollowedPrimary primary : primaries) {
             primary.poll(node -> {
                 if (source.haveSlotsMoved(node)) {
-                    throw new FollowException("the source cluster has migrated a slot, or has failed over");
+                    throw new ImportAbortedException("the source cluster has migrated a slot, or has failed over");
                 }
             });
         }
@@ -230,8 +211,8 @@ final class RedisFollower {
             lastWriteNanos = System.nanoTime();
         }
         rethrowThreadFailure();
-        if (evictedKeyCount(synap) != evictedAtStart) {
-            throw new FollowException("Synap has evicted keys; raise its memory.max");
+        if (target.evictedKeyCount().orElse(0) != evictedAtStart) {
+            throw new ImportAbortedException("Synap has evicted keys; raise its memory.max");
         }
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             lastWriteNanos = System.nanoTime();
@@ -250,11 +231,11 @@ final class RedisFollower {
             case null -> {
                 // All threads are running.
             }
-            case FollowException cause -> throw cause;
+            case ImportAbortedException cause -> throw cause;
             case SynapClientException cause -> throw cause;
             case UncheckedIOException cause -> throw cause;
             case IOException failed -> throw new UncheckedIOException(failed);
-            case Throwable other -> throw new FollowException("this program has failed with " + other, other);
+            case Throwable other -> throw new ImportAbortedException("this program has failed with " + other, other);
         }
     }
 
@@ -302,10 +283,10 @@ final class RedisFollower {
     }
 
     /**
-     * Describes a failure. Source failures are always a {@link FollowException}; other exceptions come from Synap or
+     * Describes a failure. Source failures are always a {@link ImportAbortedException}; other exceptions come from Synap or
      * the spool.
      */
-    private static String explain(RuntimeException stopped) {
+    static String explain(RuntimeException stopped) {
         return switch (stopped) {
             case SynapClientException lost
             when isDisconnect(lost) ->
@@ -326,21 +307,6 @@ final class RedisFollower {
                 // Clears the interrupt flag, which would make parkNanos return at once.
                 var _ = Thread.interrupted();
             }
-        }
-    }
-
-    /** Restores the suspended TTLs. Returns an error message, or an empty string on success. */
-    private String restoreTtls() {
-        if (!expiry.hasShiftedTtls()) {
-            return "";
-        }
-        output.note("restoring TTLs; if this is interrupted, run 'synap import restore-ttls'");
-        try (RedisNodeConnections synap = settings.synap().get()) {
-            var _ = SuspendedExpiry.restore(synap, expiry.hasFieldTtls());
-            var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
-            return "";
-        } catch (SynapClientException e) {
-            return "keys do not expire until you run 'synap import restore-ttls': " + e.detail();
         }
     }
 

@@ -3,12 +3,14 @@ package io.synap.cli.redis;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.ImportEvictionNotes;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.wire.Value;
 import io.synap.protocol.file.DurableRename;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -46,8 +48,16 @@ final class RedisImportCheckpoint {
     /** The {@link WriteCounter} of a running source at the start. */
     public String writes = "";
 
+    /** The number of keys that Synap has evicted since the first attempt began. */
+    public long evicted;
+
+    /** The last reading of {@link RedisImportTarget#evictedKeyCount}; negative if there is none. */
+    public long evictionCounter = -1;
+
     /** The skipped items, grouped by reason. */
     public Map<String, Skipped> skipped = new LinkedHashMap<>();
+
+    private boolean isEvictionUnknown;
 
     void skip(String reason, Object item) {
         skipped.merge(
@@ -62,6 +72,17 @@ final class RedisImportCheckpoint {
      */
     void skipSlots(String reason) {
         skip(reason, "all keys of these slots");
+    }
+
+    /** Adds the evictions since the previous call. No replies may be outstanding. */
+    void countEvictions(RedisImportTarget target) {
+        long counter = target.evictedKeyCount().orElse(-1);
+        if (counter >= 0 && evictionCounter >= 0) {
+            // A lower counter has begun again at a restart.
+            evicted += counter >= evictionCounter ? counter - evictionCounter : counter;
+        }
+        evictionCounter = counter;
+        isEvictionUnknown = counter < 0;
     }
 
     /** Adds the results of another part of the import. */
@@ -82,13 +103,19 @@ final class RedisImportCheckpoint {
                         .text("reason", each.getKey())
                         .build())
                 .toList();
+        if (evicted > 0) {
+            output.note(ImportEvictionNotes.evicted(evicted));
+            results.number("evicted", evicted);
+        } else if (isEvictionUnknown) {
+            output.note(ImportEvictionNotes.UNKNOWN);
+        }
         CliResultBuilder summary = results.number(
                 "skipped", skipped.values().stream().mapToLong(Skipped::count).sum());
         output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).build());
         if (!output.isJson() && !skipped.isEmpty()) {
             output.rows(List.of("skipped", "example", "reason"), reasons);
         }
-        return skipped.isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+        return skipped.isEmpty() && evicted == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
     static Optional<RedisImportCheckpoint> load(Path file) throws IOException {
@@ -112,12 +139,11 @@ final class RedisImportCheckpoint {
     void save(Path file) {
         Path tempFile = file.resolveSibling(file.getFileName() + ".tmp");
         try {
-            Files.write(
-                    tempFile,
-                    JSON.writeValueAsBytes(this),
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.SYNC);
+            Files.write(tempFile, JSON.writeValueAsBytes(this));
+            // Unlike the open option SYNC, this also flushes the drive's cache on macOS.
+            try (FileChannel channel = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
             DurableRename.replace(tempFile, file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -4,6 +4,7 @@ import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliValueReader;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.CliOutput;
@@ -37,7 +38,7 @@ public final class RedisImportCommand {
     private static final CliParameter<String> SOURCE = CliParameter.text(
             "SOURCE",
             "",
-            "An RDB file, which can be gzipped; - for standard input; or"
+            "An RDB file, which can be gzipped; - for standard input; an append-only directory; or"
                     + " redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://. The"
                     + " password can also be in $" + PASSWORD_VARIABLE + ".");
     private static final CliParameter<String> EXISTING = CliParameter.choice(
@@ -89,14 +90,43 @@ public final class RedisImportCommand {
                         CERTIFICATE,
                         KEY,
                         ConfigAndSlowlogCliCommands.ADDRESS)
-                .runs(invocation -> invocation.has(FOLLOW) ? follow(invocation) : importOnce(invocation));
+                .runs(RedisImportCommand::run);
         group.command(
                         "restore-ttls",
-                        "Restore suspended TTLs after 'import redis --follow' was killed.",
+                        "Restore suspended TTLs after 'import redis' was killed.",
                         ConfigAndSlowlogCliCommands.ADDRESS)
                 .runs(RedisImportCommand::restoreTtls);
         group.implies("--follow", "redis");
         return group;
+    }
+
+    private static int run(CliInvocation invocation) throws IOException {
+        if (invocation.has(FOLLOW)) {
+            return follow(invocation);
+        }
+        String source = invocation.get(SOURCE);
+        if (source.contains("://") || source.equals(CliValueReader.STDIO_NAME)) {
+            return importOnce(invocation);
+        }
+        Optional<AppendOnlyManifest> manifest = AppendOnlyManifest.of(FilePaths.of(source));
+        if (manifest.isPresent()) {
+            return importAppendOnly(invocation, manifest.get());
+        }
+        AppendOnlyManifest.newerDirectoryBeside(FilePaths.of(source))
+                .ifPresent(directory -> invocation
+                        .output()
+                        .note("the append-only directory '" + directory + "' is newer than this file, and can have"
+                                + " later writes; import it instead to get them"));
+        return importOnce(invocation);
+    }
+
+    private static int importAppendOnly(CliInvocation invocation, AppendOnlyManifest manifest) throws IOException {
+        if (invocation.has(EXISTING) || invocation.has(CHECKPOINT_FILE)) {
+            throw invocation.usageError(
+                    "an append-only directory needs an empty Synap, so '--existing' and '--state' do not apply");
+        }
+        ServerAddress address = ConfigAndSlowlogCliCommands.address(invocation);
+        return new AppendOnlyImport(manifest, () -> connect(invocation, address), invocation.output()).run();
     }
 
     private static int importOnce(CliInvocation invocation) throws IOException {
@@ -115,6 +145,7 @@ public final class RedisImportCommand {
                     saved, source.identity() + " " + address + " " + invocation.get(EXISTING), target, output);
             // Remembers the source's write counters from the first attempt, to detect writes during the whole import.
             checkpoint.writes = checkpoint.writes.isEmpty() ? source.writes() : checkpoint.writes;
+            checkpoint.countEvictions(target);
             try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - checkpoint.read))) {
                 RedisImporter importer = new RedisImporter(target, checkpoint, file, output, () -> progress.advance(1));
                 source.read(checkpoint.position, importer);
@@ -123,7 +154,8 @@ public final class RedisImportCommand {
                 output.note("the import is incomplete; the same command continues it");
                 throw e;
             }
-            source.missingSlots().ifPresent(checkpoint::skipSlots);
+            checkpoint.countEvictions(target);
+            source.reportOmissions(checkpoint);
             Files.deleteIfExists(file);
             CliResultBuilder results = counts(checkpoint);
             WriteCounter.Change change = WriteCounter.compare(checkpoint.writes, source.writes());
@@ -229,7 +261,7 @@ public final class RedisImportCommand {
     }
 
     /**
-     * Makes keys expire again. {@code --follow} suspends expiry while it runs, and cannot undo that if it is killed.
+     * Makes keys expire again. A replay suspends expiry while it runs, and cannot undo that if it is killed.
      */
     private static int restoreTtls(CliInvocation invocation) {
         try (RedisNodeConnections nodes = connect(invocation, ConfigAndSlowlogCliCommands.address(invocation))) {

@@ -1,7 +1,5 @@
 package io.synap.cli.redis;
 
-import java.util.Optional;
-
 /** The source of an import. Confined to one run. */
 interface RedisImportSource extends AutoCloseable {
 
@@ -22,10 +20,8 @@ interface RedisImportSource extends AutoCloseable {
         return "";
     }
 
-    /** See {@link RedisNodeConnections#missingSlots}. */
-    default Optional<String> missingSlots() {
-        return Optional.empty();
-    }
+    /** Records the data of Redis that this source lacks. Called after {@link #read}. */
+    void reportOmissions(RedisImportCheckpoint results);
 
     /**
      * Passes the keys and function libraries to the importer.

@@ -6,6 +6,7 @@ import io.synap.client.wire.Value;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The server that receives an import.
@@ -82,6 +83,60 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
                         : node.connection.call("FUNCTION", "LOAD", code);
             }
         }
+    }
+
+    /**
+     * Requires an empty keyspace for a replay. Other keys would change the results of its commands, or be deleted by
+     * them.
+     *
+     * @param subject what needs it, for the error message
+     */
+    void requireNoKeys(String subject) {
+        for (Node node : nodes.all()) {
+            node.scan((names, database) -> {
+                for (byte[] name : names) {
+                    if (!node.isInternalRoom(name)) {
+                        throw new IllegalArgumentException(subject + " needs an empty Synap, but it has the key "
+                                + new ImportedKey(database, name, 0) + "; FLUSHALL deletes all keys");
+                    }
+                }
+            });
+        }
+    }
+
+    /** As {@link #requireNoKeys}, for function libraries. */
+    void requireNoLibraries(String subject) {
+        if (nodes.first()
+                .tryCall("FUNCTION", "LIST")
+                .filter(libraries -> !libraries.elements().isEmpty())
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    subject + " needs an empty Synap, but it has functions; FUNCTION FLUSH deletes them");
+        }
+    }
+
+    /**
+     * Returns the number of keys that all shard groups have evicted since their start. Returns empty if a group can
+     * evict, and hides its counter from the user. No replies may be outstanding.
+     */
+    OptionalLong evictedKeyCount() {
+        long count = 0;
+        try {
+            for (Node node : nodes.all()) {
+                String evicted = node.info("stats").get("evicted_keys");
+                if (evicted != null) {
+                    count += Long.parseLong(evicted);
+                } else if (!"noeviction".equals(node.info("memory").get("maxmemory_policy"))) {
+                    return OptionalLong.empty();
+                }
+            }
+        } catch (SynapClientException e) {
+            if (!RedisNodeConnections.isRefusal(e)) {
+                throw e;
+            }
+            return OptionalLong.empty();
+        }
+        return OptionalLong.of(count);
     }
 
     /** Waits until the server has fsynced all writes. Returns false if persistence is disabled. */

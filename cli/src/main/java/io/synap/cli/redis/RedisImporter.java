@@ -72,6 +72,7 @@ final class RedisImporter {
         if (checkpoint.imported > importedAtLastCheckpoint && System.nanoTime() - nextSaveNanos >= 0) {
             if (flushAndSync()) {
                 checkpoint.position = position.get();
+                checkpoint.countEvictions(target);
                 checkpoint.save(checkpointFile);
             }
             importedAtLastCheckpoint = checkpoint.imported;

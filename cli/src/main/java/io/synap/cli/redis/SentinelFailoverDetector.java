@@ -30,7 +30,7 @@ final class SentinelFailoverDetector {
      * Checks a published message for a failover.
      *
      * @param replicationId the link's current replication ID. If it has changed, the link has followed the failover
-     * @throws FollowException if a sentinel announces that another server has replaced the source
+     * @throws ImportAbortedException if a sentinel announces that another server has replaced the source
      */
     void check(PropagatedCommand publish, String replicationId) {
         if (publish.words().size() != 3
@@ -49,7 +49,7 @@ final class SentinelFailoverDetector {
             return;
         }
         if (last != null && !next.address.equals(last.address) && replicationId.equals(last.replicationId)) {
-            throw new FollowException("Sentinel has promoted " + next.address + " instead of the source");
+            throw new ImportAbortedException("Sentinel has promoted " + next.address + " instead of the source");
         }
         lastAnnounced = next;
     }

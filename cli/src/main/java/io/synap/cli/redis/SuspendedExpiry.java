@@ -1,7 +1,9 @@
 package io.synap.cli.redis;
 
+import io.synap.cli.output.CliOutput;
 import io.synap.cli.redis.RedisNodeConnections.Node;
 import io.synap.cli.resp.CliRespConnection;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbDumpPayload;
@@ -12,9 +14,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
- * Keeps keys and hash fields from expiring in Synap while it follows a source. As on a replica, only the source's DEL may remove
+ * Keeps keys and hash fields from expiring in Synap while it replays a source. As on a replica, only the source's DEL may remove
  * them: otherwise a PERSIST, an EXPIRE or a RENAME that arrives late would miss its key. So each deadline is stored about 8,900
  * years later, and restored at the end. That needs no list of keys, and survives a crash of this program. Thread-safe.
  */
@@ -71,7 +74,7 @@ final class SuspendedExpiry {
      */
     private long shift(long deadline, boolean isFieldTtl) {
         if (isShifted(deadline)) {
-            throw new FollowException("a TTL ends between the years 10889 and 19809, which --follow reserves");
+            throw new ImportAbortedException("a TTL ends between the years 10889 and 19809, which the import reserves");
         }
         if (isFieldTtl) {
             hasFieldTtls = true;
@@ -128,8 +131,9 @@ final class SuspendedExpiry {
         }
     }
 
-    private static FollowException unsupportedTtlForm(PropagatedCommand command) {
-        return new FollowException("Redis sends the TTL of " + command.name() + " in a form that is not supported");
+    private static ImportAbortedException unsupportedTtlForm(PropagatedCommand command) {
+        return new ImportAbortedException(
+                "Redis sends the TTL of " + command.name() + " in a form that is not supported");
     }
 
     /** Shifts the value of PXAT or EXAT. The command's options start at argument index {@code from}. */
@@ -164,6 +168,21 @@ final class SuspendedExpiry {
                     RedisImportSource.STRING_BYTES_MAX,
                     item -> shifted.add(shiftFieldExpiry(item)));
             restore.words().set(3, shifted.finish());
+        }
+    }
+
+    /** Restores the TTLs that this object has suspended. Returns an error message, or an empty string on success. */
+    String resume(Supplier<RedisNodeConnections> connector, CliOutput output) {
+        if (!hasShiftedTtls()) {
+            return "";
+        }
+        output.note("restoring TTLs; if this is interrupted, run 'synap import restore-ttls'");
+        try (RedisNodeConnections synap = connector.get()) {
+            var _ = restore(synap, hasFieldTtls);
+            var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
+            return "";
+        } catch (SynapClientException e) {
+            return "keys do not expire until you run 'synap import restore-ttls': " + e.detail();
         }
     }
 

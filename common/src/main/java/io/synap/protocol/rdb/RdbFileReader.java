@@ -2,6 +2,7 @@ package io.synap.protocol.rdb;
 
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,6 +44,12 @@ public final class RdbFileReader {
     /** The name of the auxiliary field that has the {@code memory_bytes} of the next key. Redis ignores it. */
     static final String MEMORY_BYTES_FIELD = "synap-memory-bytes";
 
+    /** The name of the auxiliary field that is 1 in the base of an append-only directory. */
+    private static final String APPEND_ONLY_BASE_FIELD = "aof-base";
+
+    private static final String APPEND_ONLY_ADVICE = "import the whole append-only directory of Redis 7 or later, or"
+            + " write an RDB file with SAVE or 'redis-cli --rdb FILE'";
+
     private final RdbInput in;
     private final int version;
     private long database;
@@ -50,6 +57,8 @@ public final class RdbFileReader {
     private long memoryBytes;
     private int type;
     private byte[] name = {};
+    private boolean isPreamble;
+    private boolean isAppendOnlyBase;
 
     /**
      * @param size the size of the file, or {@link Long#MAX_VALUE} if it is not known
@@ -73,9 +82,15 @@ public final class RdbFileReader {
 
     private static String describeWrongFormat(String start) {
         if (start.startsWith("*") || start.startsWith("file ") || start.startsWith("#TS:")) {
-            return "it is an append-only file, not an RDB file; SAVE or 'redis-cli --rdb FILE' writes one";
+            return "it is an append-only file, not an RDB file; " + APPEND_ONLY_ADVICE;
         }
         return start.isEmpty() ? "it is empty" : "it is not an RDB file, which starts with REDIS or VALKEY";
+    }
+
+    /** Lets other data follow the file, as the commands of an append-only file do. They start at the last position. */
+    public RdbFileReader asPreamble() {
+        isPreamble = true;
+        return this;
     }
 
     /** Advances to the next key or function library, or to the end of the file. Skips metadata. */
@@ -110,7 +125,9 @@ public final class RdbFileReader {
     private void readAuxiliaryField() {
         String field = new String(in.readString(), StandardCharsets.ISO_8859_1);
         byte[] value = in.readStringOrSkip();
-        if (field.equals(MEMORY_BYTES_FIELD)) {
+        if (field.equals(APPEND_ONLY_BASE_FIELD)) {
+            isAppendOnlyBase = Arrays.equals(value, RdbInput.toDecimalBytes(1));
+        } else if (field.equals(MEMORY_BYTES_FIELD)) {
             try {
                 memoryBytes = Long.parseLong(value == null ? "" : new String(value, StandardCharsets.ISO_8859_1));
             } catch (NumberFormatException e) {
@@ -131,14 +148,24 @@ public final class RdbFileReader {
         if (stored != 0 && stored != calculated) {
             throw RdbException.damaged("the checksum is wrong");
         }
+        if (isPreamble) {
+            return;
+        }
         StringBuilder rest = new StringBuilder();
         while (rest.length() <= END_MARK_BYTES && in.hasMore()) {
             rest.append((char) in.readUnsignedByte());
         }
         if (!rest.toString().matches("|[0-9a-f]{" + END_MARK_BYTES + "}")) {
-            throw new RdbException("more data follows the RDB file, as in an append-only file; SAVE or"
-                    + " 'redis-cli --rdb FILE' writes a complete RDB file");
+            throw new RdbException("more data follows the RDB file, as in an append-only file; " + APPEND_ONLY_ADVICE);
         }
+    }
+
+    /**
+     * Whether the file is the base of an append-only directory, whose other files have the later writes. Valid after
+     * the first {@link #next}.
+     */
+    public boolean isAppendOnlyBase() {
+        return isAppendOnlyBase;
     }
 
     /** The name of the key, or the code of the library. */

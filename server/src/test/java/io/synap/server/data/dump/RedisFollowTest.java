@@ -52,21 +52,6 @@ final class RedisFollowTest extends RedisMigrationFixture {
         return follow;
     }
 
-    /**
-     * Returns the content without unreplicated or cached state: consumer group counters, cached HyperLogLog counts and
-     * idle consumers.
-     */
-    private static Map<String, String> replicated(RawRespConnection of) throws IOException {
-        Map<String, String> content = content(of);
-        content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", "")
-                .replaceAll("(?s)HYLL.{12}", "HYLL")
-                .replaceAll("\\$4\r\nname\r\n\\$2\r\nc\\d\r\n\\$9\r\npel-count\r\n:0\r\n\\$7\r\npending\r\n", ""));
-        // In the streams w, trimming with ACKED deletes events behind a pending one.
-        content.replaceAll(
-                (key, value) -> key.contains(" w") ? value.replaceAll("max-deleted-entry-id\r\n.*\r\n.*", "") : value);
-        return content;
-    }
-
     private void assertEndsWithSameContent(Running follow) throws IOException {
         assertThat(follow.stop()).contains(COMPLETE).endsWith("[0]");
         RedisSampleData.assertSame(replicated(ours), replicated(theirs));

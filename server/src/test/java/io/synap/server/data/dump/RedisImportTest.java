@@ -75,6 +75,24 @@ final class RedisImportTest extends RedisMigrationFixture {
     }
 
     @Test
+    void keysThatSynapEvictsDuringTheImportAreReported() throws IOException {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no leader is listed");
+        // Each string has 200,000 bytes, whose number follows the byte 0x80.
+        StringBuilder file = new StringBuilder("REDIS0009");
+        IntStream.range(100, 200).forEach(key -> file.append("\0\3" + key + "\200\0\3\r@" + "x".repeat(200_000)));
+        Path dump = Files.writeString(
+                folder.resolve("dump.rdb"), file + "\377" + "\0".repeat(8), StandardCharsets.ISO_8859_1);
+        startSynap("memory.max=16mb", "memory.policy=allkeys-lru");
+
+        String printed = run(dump);
+
+        long evicted = 100 - Long.parseLong(ours.call("DBSIZE").substring(1).strip());
+        assertThat(printed)
+                .contains("Synap has evicted " + evicted + " keys during the import")
+                .endsWith("imported 100 expired 0 libraries 0 evicted " + evicted + " skipped 0 [1]");
+    }
+
+    @Test
     @Tag("ci")
     void importCopiesAllDataFromARedisRdbFileAndFromARunningRedis() throws IOException {
         copyFileAndServer("redis-server");

@@ -153,6 +153,21 @@ abstract class RedisMigrationFixture {
         return keep(new Running(InputStream.nullInputStream(), arguments));
     }
 
+    /**
+     * Returns the content without unreplicated or cached state: consumer group counters, cached HyperLogLog counts and
+     * idle consumers.
+     */
+    static Map<String, String> replicated(RawRespConnection of) throws IOException {
+        Map<String, String> content = content(of);
+        content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", "")
+                .replaceAll("(?s)HYLL.{12}", "HYLL")
+                .replaceAll("\\$4\r\nname\r\n\\$2\r\nc\\d\r\n\\$9\r\npel-count\r\n:0\r\n\\$7\r\npending\r\n", ""));
+        // In the streams w, trimming with ACKED deletes events behind a pending one.
+        content.replaceAll(
+                (key, value) -> key.contains(" w") ? value.replaceAll("max-deleted-entry-id\r\n.*\r\n.*", "") : value);
+        return content;
+    }
+
     static Map<String, String> content(RawRespConnection of) throws IOException {
         Map<String, String> all = new TreeMap<>();
         for (String database : List.of("15", "0")) {
