@@ -97,10 +97,6 @@ final class ExportedKey {
         return in.getText().getBytes(StandardCharsets.UTF_8);
     }
 
-    int sizeBytes() {
-        return key.length + value.length;
-    }
-
     Arguments arguments() {
         Arguments arguments = Arguments.none().bytes("key", key).bytes("value", value);
         deadlineMillis.ifPresent(millis -> arguments.integer("expire_at_ms", millis));
