@@ -296,7 +296,8 @@ final class RollupTransaction {
         }
         RollupCheckpoint.Counts counts = previousCheckpoint
                 .counts()
-                .plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords + backfilledRecords, futureRecords, lostBatches));
+                .plus(new RollupCheckpoint.Counts(
+                        aggregatedRecords, lateRecords + backfilledRecords, futureRecords, lostBatches));
         rollupStore.commit(
                 previousCheckpoint,
                 changedWindows.values(),
