@@ -78,6 +78,7 @@ final class KeyFingerprints implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("MustBeClosed") // The arena is closed by the next growth, or by close().
     private void grow() {
         MemorySegment old = table;
         // Closing the previous arena unmaps the old table after its entries are copied.

@@ -40,6 +40,8 @@ final class ExportedKeyTest {
     @Test
     void parseDecodesBase64KeyAndValue() {
         ExportedKey read = ExportedKey.parse("{\"key_base64\":\"/w==\",\"value_base64\":\"AAE=\"}");
+        assertThat(read.arguments().get("key").bytes()).containsExactly(0xff);
+        assertThat(read.arguments().get("value").bytes()).containsExactly(0, 1);
     }
 
     @ParameterizedTest

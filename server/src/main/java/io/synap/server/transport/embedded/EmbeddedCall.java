@@ -66,9 +66,6 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private @Nullable SynapClientException failure;
     private boolean onHelper;
 
-    /** Whether another shard group has read the arguments. */
-    private boolean isForwarded;
-
     /** Set by {@link WrongLoopException}, and cleared when {@link #completeOrResubmit} resubmits the call. */
     private boolean needsHomeLoop;
 
@@ -185,7 +182,6 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
             return false;
         }
         reset();
-        isForwarded = true;
         client.forward(this, shard, RemoteCommand.of(this, "", call.arguments()));
         return true;
     }

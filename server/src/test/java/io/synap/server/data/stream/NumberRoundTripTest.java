@@ -62,6 +62,6 @@ class NumberRoundTripTest {
 
         assertThat(events).containsSubsequence("\"data\":" + untyped, "\"data\":" + number);
         assertThat(values).contains("[" + untyped + "]");
-        assertThat(server.redis("XRANGE", room, "-", "+").toString()).containsSubsequence(number, number);
+        assertThat(String.valueOf(server.redis("XRANGE", room, "-", "+"))).containsSubsequence(number, number);
     }
 }

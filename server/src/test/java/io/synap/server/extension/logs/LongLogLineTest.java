@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LongLogLineTest {
     private static final String LINE = "ERROR import failed: " + "row 7 €, ".repeat(10_000) + "caused by Quixote";
     private static final String[] JSON = {"Content-Type", "application/json"};
-    private static final String OTLP = "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[%s]}]}]}";
 
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
@@ -76,7 +75,7 @@ class LongLogLineTest {
     void attributeBeyondTheLimitsFollowsItsLineAsText() {
         String trace = "at a.B.c ".repeat(5000) + "Quixote";
 
-        post("/v1/logs", OTLP.formatted("""
+        post("/v1/logs", otlpRequestOf("""
             {"body":{"stringValue":"failed"},"attributes":[{"key":"exception.stacktrace","value":{"stringValue":"%s"}}]}
             """.formatted(trace))).ok();
 
@@ -99,5 +98,9 @@ class LongLogLineTest {
         assertThat(loki.toString()).startsWith("400").contains("2 of 3 lines were rejected", "1048576 bytes");
         assertThat(at(own.ok(), "/accepted /rejected /cut")).containsExactly("1", "1", "0");
         assertThat(bodies(project, 2)).containsExactly("b", "c");
+    }
+
+    private static String otlpRequestOf(String records) {
+        return "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[%s]}]}]}".formatted(records);
     }
 }

@@ -66,6 +66,7 @@ final class LeaderWindows {
         window.call("RPUSH " + list + " 1");
         window.call("SET " + deleted + " 1 EX 3600");
         window.isolate(leader);
+        @SuppressWarnings("UndefinedEquals") // The futures are compared by identity, and their order is kept.
         Map<CompletableFuture<Reply>, String> expected = new LinkedHashMap<>();
         for (String write : List.of(
                 "SET " + key + " 2",
