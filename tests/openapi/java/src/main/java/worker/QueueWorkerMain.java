@@ -28,7 +28,7 @@ public final class QueueWorkerMain {
         queues.queueCreate(QUEUE, null, null, null, new QueueCreateRequest().leaseMs(60_000L));
         for (Object payload : List.of(List.of(1, 2, 3), "poison", List.of(40, 2))) {
             QueuePublishRequest message =
-                    new QueuePublishRequest().payload(payload).type("json");
+                    new QueuePublishRequest().payload(payload).type(QueuePublishRequest.TypeEnum.JSON);
             queues.queuePublish(QUEUE, null, null, null, message);
         }
 
