@@ -62,7 +62,10 @@ final class UnknownFieldCheck {
                 if (!schema.accepts(name)) {
                     return new UnknownField("", name, schema.names());
                 }
-            } else if (find(member.getValue(), field.type()) instanceof UnknownField unknown) {
+                continue;
+            }
+            UnknownField unknown = find(member.getValue(), field.type());
+            if (unknown != null) {
                 return unknown.below("." + name);
             }
         }
@@ -74,7 +77,8 @@ final class UnknownFieldCheck {
             return null;
         }
         for (int i = 0; i < array.size(); i++) {
-            if (find(array.get(i), items) instanceof UnknownField unknown) {
+            UnknownField unknown = find(array.get(i), items);
+            if (unknown != null) {
                 return unknown.below("[" + i + "]");
             }
         }
@@ -86,7 +90,8 @@ final class UnknownFieldCheck {
             return null;
         }
         for (Map.Entry<String, JsonNode> member : map.properties()) {
-            if (find(member.getValue(), values) instanceof UnknownField unknown) {
+            UnknownField unknown = find(member.getValue(), values);
+            if (unknown != null) {
                 return unknown.below("." + JsonObjectReader.shorten(member.getKey()));
             }
         }
@@ -96,7 +101,8 @@ final class UnknownFieldCheck {
     /** The alternatives differ in their shape, and one of another shape than the value finds nothing. */
     private static @Nullable UnknownField findInAlternatives(JsonNode value, List<JsonType> alternatives) {
         for (JsonType alternative : alternatives) {
-            if (find(value, alternative) instanceof UnknownField unknown) {
+            UnknownField unknown = find(value, alternative);
+            if (unknown != null) {
                 return unknown;
             }
         }
