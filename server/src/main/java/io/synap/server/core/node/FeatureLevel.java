@@ -19,6 +19,9 @@ import org.slf4j.LoggerFactory;
  * level is stored with the data, and never decreases.
  */
 public final class FeatureLevel {
+    /** The lowest level at which this release runs. Its features need no check. */
+    public static final int MIN = 9;
+
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", 9);
 
@@ -122,7 +125,7 @@ public final class FeatureLevel {
      */
     private int requestedLevel = Integer.MAX_VALUE;
 
-    private volatile int level = 1;
+    private volatile int level = MIN;
 
     /** The level that all members have confirmed, which the leader may use before it is committed; initially 0. */
     private volatile int confirmedLevel;
@@ -210,7 +213,7 @@ public final class FeatureLevel {
     private void loadStoredLevel(IntConsumer listener) {
         SystemRecordState record = records.get(RECORD_NAME);
         if (record != null) {
-            int next = Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8));
+            int next = Math.max(MIN, Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8)));
             listener.accept(next);
             level = next;
         }
