@@ -195,9 +195,10 @@ final class LeaderTermTest {
 
         var _ = CompletableFuture.runAsync(() -> isHandedOver(first));
 
-        // A member syncs its own vote when it has won, so the candidate does not get that far.
+        // Without a sync of their votes, the voters would first wait for the disk at an entry of the winner. The
+        // candidate's own files prove nothing, because it also syncs them when it applies a membership entry.
         awaitTrue(() -> disks.getNumberOfDependents() >= voters.size());
-        assertThat(candidate.syncedVote).contains("term=" + term + "\n");
+        assertThat(voters).noneMatch(each -> candidate.name.equals(each.leader));
         disks.complete(true);
         InProcessRaftMember second = awaitLeader(term);
         assertThat(second.syncedVote).contains("term=" + second.term + "\n");
