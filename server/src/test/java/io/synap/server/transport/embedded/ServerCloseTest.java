@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -70,8 +71,16 @@ final class ServerCloseTest {
     void closeIsSafeFromConcurrentThreadsAndCompletionCallbacks() throws Exception {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
-            CompletableFuture<Void> closed =
-                    client.kv().set("k", "v").thenRun(server::close).toCompletableFuture();
+            CountDownLatch written = new CountDownLatch(1);
+            CompletableFuture<Void> closed = client.kv()
+                    .set("k", "v")
+                    .thenRun(() -> {
+                        written.countDown();
+                        server.close();
+                    })
+                    .toCompletableFuture();
+            // An earlier close would refuse the write.
+            written.await();
             List<CompletableFuture<Boolean>> others = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
                 others.add(CompletableFuture.supplyAsync(
