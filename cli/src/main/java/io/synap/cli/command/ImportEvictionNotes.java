@@ -2,7 +2,7 @@ package io.synap.cli.command;
 
 import io.synap.protocol.text.Plural;
 
-/** What an import says about the keys that the server has evicted while it ran. Stateless. */
+/** The notes of an import about the keys that the server has evicted while it ran. Stateless. */
 public final class ImportEvictionNotes {
     public static final String UNKNOWN =
             "it is unknown whether Synap has evicted keys, because INFO does not show evicted_keys to this user";

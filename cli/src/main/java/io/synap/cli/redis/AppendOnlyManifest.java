@@ -28,7 +28,7 @@ record AppendOnlyManifest(Path path, List<Path> files, boolean hasBase) {
     private static final String DEFAULT_DIRECTORY = "appendonlydir";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
-    /** What Redis appends to {@code appendfilename}. A base that an upgrade from Redis 6 has adopted has nothing. */
+    /** The suffix that Redis appends to {@code appendfilename}. A base file from Redis 6 has none. */
     private static final Pattern PART_SUFFIX = Pattern.compile("\\.\\d+\\.(base|incr)\\.(rdb|aof)$");
 
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"|\\S+");
