@@ -1,5 +1,6 @@
 package io.synap.replication.files;
 
+import io.synap.protocol.file.OwnerOnlyFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,25 +16,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The operating system's file system. Thread-safe. */
 public final class DiskFileStore implements FileStore {
-    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
-
     private static final Logger LOG = LoggerFactory.getLogger(DiskFileStore.class);
 
     @Override
     public FileHandle create(Path file) throws IOException {
         return new DiskFileHandle(
                 file,
-                FileChannel.open(
+                OwnerOnlyFiles.open(
                         file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
@@ -91,12 +87,7 @@ public final class DiskFileStore implements FileStore {
             return;
         }
         createDirectories(parent);
-        // Other users of the machine must not be able to read the data.
-        if (absolute.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            Files.createDirectories(absolute, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
-        } else {
-            Files.createDirectories(absolute);
-        }
+        var _ = OwnerOnlyFiles.createDirectories(absolute);
         syncDirectory(parent);
     }
 
@@ -175,7 +166,7 @@ public final class DiskFileStore implements FileStore {
     }
 
     private static FileChannel lockFile(Path file) throws IOException {
-        FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel = OwnerOnlyFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             FileLock lock = channel.tryLock();
             if (lock == null) {

@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.protocol.file.OwnerOnlyFiles;
 import io.synap.replication.files.FileStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,6 +20,8 @@ final class RatisProvider implements RaftProvider {
 
     @Override
     public RaftServer newServer(ServerOptions options) throws IOException {
+        // Ratis creates its files with the permissions of the umask.
+        var _ = OwnerOnlyFiles.createDirectories(options.directory().resolve(AppliedIndex.RAFT_DIRECTORY));
         Parameters parameters = new Parameters();
         RaftTls tls = options.groupClient().tls();
         if (tls != null) {

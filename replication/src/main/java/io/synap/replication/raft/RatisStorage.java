@@ -71,6 +71,7 @@ record RatisStorage(FileStore files, Path directory) implements RaftProvider.Sto
     @Override
     public void reset(RaftGroupId id) throws IOException {
         delete();
+        files.createDirectories(root());
         try (RaftStorage storage = RaftStorage.newBuilder()
                 .setDirectory(RaftNode.raftStorageDirectory(directory, id).toFile())
                 .setOption(RaftStorage.StartupOption.FORMAT)

@@ -3,6 +3,7 @@ package io.synap.logs.query.index;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.index.ProjectCoverage.RoomState;
 import io.synap.logs.query.index.ProjectCoverage.Slice;
+import io.synap.protocol.file.OwnerOnlyFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -73,7 +74,7 @@ final class LogIndexCatalog implements Closeable {
         this.documentsMax = documentsMax;
         LUCENE_LOGGER.setLevel(java.util.logging.Level.SEVERE);
         List<LogIndexPartition> storedPartitions = new ArrayList<>();
-        try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
+        try (Stream<Path> files = Files.list(OwnerOnlyFiles.createDirectories(folder))) {
             for (Path file : files.toList()) {
                 String name = String.valueOf(file.getFileName());
                 if (Files.isDirectory(file)) {
