@@ -168,7 +168,7 @@ final class BackupCopyJob {
     }
 
     /**
-     * The second step: hard-links or copies the history files, and verifies them. A file that the source has lost only
+     * The second step: copies the history files, and verifies them. A file that the source has lost only
      * marks the copy as incomplete, so that the other data can still be backed up.
      */
     void copyHistory(Predicate<HistoryFileId> needed) throws IOException {
@@ -231,7 +231,7 @@ final class BackupCopyJob {
         }
     }
 
-    /** Hard-links or copies those history files of a folder that the target lacks, and verifies them. */
+    /** Copies those history files of a folder that the target lacks, and verifies them. */
     void addHistoryOf(Path folder) throws IOException {
         HistoryFolder history = new HistoryFolder(files, folder);
         for (HistoryFileId fileId : history.list()) {
@@ -248,8 +248,9 @@ final class BackupCopyJob {
     private void copyHistoryFile(HistoryFolder history, HistoryFileId fileId) throws IOException {
         Path from = history.path(fileId);
         Path to = targetHistory.path(fileId);
-        // A history file is never changed, only replaced, so a link is as good as a copy on the same disk.
-        bytes += files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
+        // A hard link shares the damage of its original. Only a backup inside the data directory, which is yet to be
+        // copied elsewhere, saves the disk space.
+        bytes += target.startsWith(source) && files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
         fileCount++;
         try {
             var _ = targetHistory.verify(fileId);

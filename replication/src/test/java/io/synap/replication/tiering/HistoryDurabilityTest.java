@@ -462,7 +462,7 @@ class HistoryDurabilityTest {
         Path backup = Path.of("/backup");
         CountDownLatch copying = new CountDownLatch(1);
         CountDownLatch resumed = new CountDownLatch(1);
-        FileStore slowDisk = hangingDisk("link", copying, resumed);
+        FileStore slowDisk = hangingDisk(backup, copying, resumed);
         try (HistoryNode node = new HistoryNode(slowDisk, 1)) {
             node.create();
             sealSmallFiles(node, 1, 150);
@@ -578,7 +578,7 @@ class HistoryDurabilityTest {
     void backupTimesOutOnHungTieredStorageDiskAndSucceedsOnRetry() throws IOException {
         Path backup = Path.of("/backup");
         CountDownLatch resumed = new CountDownLatch(1);
-        try (HistoryNode node = new HistoryNode(hangingDisk("link", new CountDownLatch(1), resumed), 1)) {
+        try (HistoryNode node = new HistoryNode(hangingDisk(backup, new CountDownLatch(1), resumed), 1)) {
             node.appendRun();
 
             assertThatThrownBy(() -> node.backup(backup, Duration.ofMillis(100)))
@@ -618,7 +618,7 @@ class HistoryDurabilityTest {
     void hungTieredStorageDiskBlocksNeitherWalWritesNorShutdown() throws IOException {
         CountDownLatch hanging = new CountDownLatch(1);
         CountDownLatch resumed = new CountDownLatch(1);
-        FileStore disk = hangingDisk("create", hanging, resumed);
+        FileStore disk = hangingDisk(DIRECTORY, hanging, resumed);
         try {
             try (HistoryNode node = new HistoryNode(disk, DIRECTORY, false, 1)) {
                 node.appendRun();
@@ -645,7 +645,7 @@ class HistoryDurabilityTest {
         CountDownLatch resumed = new CountDownLatch(1);
         try {
             try (HistoryNode node =
-                    new HistoryNode(hangingDisk("create", new CountDownLatch(1), resumed), DIRECTORY, false, 1)) {
+                    new HistoryNode(hangingDisk(DIRECTORY, new CountDownLatch(1), resumed), DIRECTORY, false, 1)) {
                 node.appendRun();
                 node.appendRun();
                 node.snapshot();
@@ -661,11 +661,12 @@ class HistoryDurabilityTest {
         }
     }
 
-    /** Returns a file store on which the named call on a history file blocks until {@code resumed} opens. */
-    private FileStore hangingDisk(String call, CountDownLatch hanging, CountDownLatch resumed) {
+    /** Returns a file store on which the creation of a history file of this directory blocks until {@code resumed} opens. */
+    private FileStore hangingDisk(Path directory, CountDownLatch hanging, CountDownLatch resumed) {
+        Path history = new HistoryFolder(files, directory).path();
         return (FileStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
-                    if (method.getName().equals(call) && ((Path) arguments[0]).startsWith(folder.path())) {
+                    if (method.getName().equals("create") && ((Path) arguments[0]).startsWith(history)) {
                         hanging.countDown();
                         resumed.await();
                     }

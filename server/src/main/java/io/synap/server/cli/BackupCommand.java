@@ -42,16 +42,19 @@ import picocli.CommandLine.Spec;
 /**
  * Copies a data directory to a folder and verifies the copy. A running server first writes the backup inside its own
  * data folder, and this command copies it from there, so that a network client can never make the server write
- * elsewhere. With {@code --cluster}, it downloads the data of all shard groups instead.
+ * elsewhere. With {@code --cluster}, or if that backup has only one of several shard groups, it downloads the data of
+ * all groups instead.
  */
 @Command(
         name = "backup",
         description = "Copy the data to a folder, from a running server or a stopped one, and verify the copy.",
         mixinStandardHelpOptions = true)
 final class BackupCommand implements Callable<Integer> {
+    /** A backup that a running server has written into its data folder. */
+    private record ServerBackup(Path folder, boolean isPartOfCluster) {}
+
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
-    private static final int NOT_FOUND = 404;
     private static final Duration DOWNLOAD_IDLE_TIMEOUT = Duration.ofMinutes(2);
     private static final String SERVER_OPTION_HINT = "; name the server of this folder with --server HOST:PORT";
     private static final List<String> REQUEST_OPTIONS = List.of("--cluster", "--key-file", "--cacert");
@@ -110,7 +113,7 @@ final class BackupCommand implements Callable<Integer> {
             return backUpFolder(folder);
         }
         ServerAddress address;
-        Optional<Path> backup;
+        Optional<ServerBackup> backup;
         try {
             address = explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
             backup = requestBackup(address, tlsFiles(config).context(), "backup-" + System.currentTimeMillis());
@@ -119,7 +122,8 @@ final class BackupCommand implements Callable<Integer> {
                     spec.commandLine().getErr(), "synap: " + e.getMessage(), ServerExitCodes.USAGE);
         }
         if (backup.isPresent()) {
-            return moveServerBackup(backup.get(), address, isFolderIntended ? Optional.of(folder) : Optional.empty());
+            return takeServerBackup(
+                    backup.get(), config, address, isFolderIntended ? Optional.of(folder) : Optional.empty());
         }
         if (isInUse) {
             throw new IOException(folder + " is in use, but no server answers at " + address + SERVER_OPTION_HINT);
@@ -138,21 +142,22 @@ final class BackupCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--cluster asks running servers, so it excludes --data and --applied-only");
         }
-        ServerAddress address;
-        Optional<List<BackupReport>> parts;
         try {
-            address = explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
-            parts = post(
-                    address,
-                    HttpRequest.newBuilder(address.http("/api/v1/cluster/backup"))
-                            .timeout(DOWNLOAD_IDLE_TIMEOUT),
-                    tlsFiles(config).context(),
-                    (_, body) -> new ClusterBackupReceiver(target)
-                            .receive(new BackupDownloadStream(body, DOWNLOAD_IDLE_TIMEOUT)));
+            return downloadCluster(
+                    config, explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config)));
         } catch (IllegalArgumentException e) {
             return FatalErrorReporter.print(
                     spec.commandLine().getErr(), "synap: " + e.getMessage(), ServerExitCodes.USAGE);
         }
+    }
+
+    private int downloadCluster(SynapConfig config, ServerAddress address) throws IOException, InterruptedException {
+        Optional<List<BackupReport>> parts = post(
+                address,
+                HttpRequest.newBuilder(address.http("/api/v1/cluster/backup")).timeout(DOWNLOAD_IDLE_TIMEOUT),
+                tlsFiles(config).context(),
+                (_, body) -> new ClusterBackupReceiver(target)
+                        .receive(new BackupDownloadStream(body, DOWNLOAD_IDLE_TIMEOUT)));
         if (parts.isEmpty()) {
             throw new IOException("no server answers at " + address + "; name any member with --server");
         }
@@ -193,7 +198,9 @@ final class BackupCommand implements Callable<Integer> {
         if (!scope.isEmpty()) {
             spec.commandLine().getErr().println("To back up all shard groups, use --cluster with a running member.");
         }
-        return report.isComplete() ? ServerExitCodes.OK : ServerExitCodes.FAILED;
+        // The scope of this report can only say that unapplied writes are missing.
+        boolean hasAllWrites = report.scope().isEmpty() || appliedOnly;
+        return report.isComplete() && hasAllWrites ? ServerExitCodes.OK : ServerExitCodes.FAILED;
     }
 
     static void print(BackupReport report) {
@@ -241,9 +248,9 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /**
-     * Requests a backup from a running server and returns the backup's folder, or empty if the connection is refused.
+     * Requests a backup from a running server and returns it, or empty if the connection is refused.
      */
-    private Optional<Path> requestBackup(ServerAddress address, SSLContext tls, String name)
+    private Optional<ServerBackup> requestBackup(ServerAddress address, SSLContext tls, String name)
             throws IOException, InterruptedException {
         return post(address, HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name)), tls, (_, body) -> {
             // The message starts with the backup's path, which ends with the backup's name.
@@ -252,7 +259,9 @@ final class BackupCommand implements Callable<Integer> {
             message.lines()
                     .filter(line -> line.startsWith(BackupReport.WARNING))
                     .forEach(System.err::println);
-            return Path.of(message.substring(0, message.indexOf(name) + name.length()));
+            int pathEnd = message.indexOf(name) + name.length();
+            return new ServerBackup(
+                    Path.of(message.substring(0, pathEnd)), ShardGroupScope.isPartOfCluster(message.substring(pathEnd)));
         });
     }
 
@@ -303,17 +312,19 @@ final class BackupCommand implements Callable<Integer> {
                     + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY,"
                     + " or pass --key-file");
         }
-        return new IOException("the server at " + address + " refused: " + body
-                + (status == NOT_FOUND ? "; it or its leader may have an earlier version" : ""));
+        return new IOException("the server at " + address + " refused: " + body);
     }
 
     /**
-     * Copies the backup that the server has written to the target, and then deletes the server's copy.
+     * Copies the backup that the server has written to the target, and then deletes the server's copy. If it has only a
+     * part of a sharded cluster, the whole cluster is downloaded instead.
      *
      * @param expectedDataFolder the data folder that the server must be using, if known
      */
-    private int moveServerBackup(Path backup, ServerAddress address, Optional<Path> expectedDataFolder)
-            throws IOException {
+    private int takeServerBackup(
+            ServerBackup written, SynapConfig config, ServerAddress address, Optional<Path> expectedDataFolder)
+            throws IOException, InterruptedException {
+        Path backup = written.folder();
         if (!Files.isReadable(backup)) {
             throw new IOException("the server at " + address + " has made the backup in " + backup
                     + ", which cannot be read here; copy it on that machine");
@@ -327,7 +338,7 @@ final class BackupCommand implements Callable<Integer> {
                 throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
                         + expectedDataFolder.get() + SERVER_OPTION_HINT);
             }
-            return backUpFolder(backup);
+            return written.isPartOfCluster() ? downloadCluster(config, address) : backUpFolder(backup);
         } finally {
             deleteFolderAndEmptyParent(backup);
         }

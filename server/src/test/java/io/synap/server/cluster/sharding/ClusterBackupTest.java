@@ -120,6 +120,41 @@ final class ClusterBackupTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void plainBackupOfAMemberHasAllShardGroups() throws Exception {
+        try (TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live")).join()) {
+            live.move("far", 2);
+            assertThat(live.call(2, "SET", "far", "kept")).isEqualTo("OK");
+
+            assertThat(synap("backup", path("backup"), "--server=127.0.0.1:" + live.member(1).httpPort()))
+                    .startsWith("0 ")
+                    .contains("64 shards of 2 groups")
+                    .endsWith("verified");
+        }
+        assertThat(restore("merged")).startsWith("0 ");
+        try (TestServer restored = startServer("merged")) {
+            assertThat(restored.redis("GET", "far")).isEqualTo("kept");
+        }
+    }
+
+    @Test
+    void backupAndItsRestoreShareNoHistoryFileWithTheirSource() throws Exception {
+        try (TestServer server = startServer("single")) {
+            sealEvents(server);
+            assertThat(synap("backup", path("backup"), "--server=127.0.0.1:" + server.httpPort()))
+                    .startsWith("0 ");
+        }
+        assertThat(restore("restored")).startsWith("0 ");
+
+        for (String original : List.of("single", "restored")) {
+            assertThat(MigrationProbe.files(folder.resolve(original)))
+                    .isNotEmpty()
+                    .allSatisfy(file -> Files.write(file, new byte[] {1}));
+        }
+        assertThat(synap("doctor", "--data", path("backup"))).isEqualTo("0 ");
+    }
+
     private static void fill(TwoGroupCluster live) {
         sealEvents(live.member(1));
         var _ = live.json(1, "POST", "/topics/clicks", "{'num_partitions':4}");
