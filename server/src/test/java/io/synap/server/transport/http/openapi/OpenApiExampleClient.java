@@ -12,6 +12,7 @@ import java.net.URLEncoder;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,9 @@ public final class OpenApiExampleClient implements AutoCloseable {
     private String replaced(String text) {
         String result = text;
         for (Map.Entry<String, String> each : replacements.entrySet()) {
-            result = result.replace(each.getKey(), each.getValue());
+            // A short id can also be a part of a time.
+            result = result.replaceAll(
+                    "(?<!\\d)" + Pattern.quote(each.getKey()) + "(?!\\d)", Matcher.quoteReplacement(each.getValue()));
         }
         return result;
     }
