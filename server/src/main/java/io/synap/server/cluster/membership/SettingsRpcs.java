@@ -7,7 +7,6 @@ import static io.synap.server.core.rpc.RpcCodec.STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.server.config.TimedValue;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
@@ -15,7 +14,6 @@ import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.Map;
-import java.util.Optional;
 
 /** The RPCs of the {@link ReplicatedSettingsStore}. Stateless. */
 final class SettingsRpcs {
@@ -24,7 +22,7 @@ final class SettingsRpcs {
      *
      * @param isDirect whether a client waits for the changes, which then overwrite newer values too
      */
-    record WriteSettingsRequest(boolean isDirect, Map<String, TimedValue> changes, Optional<RpcAttempt> attempt) {}
+    record WriteSettingsRequest(boolean isDirect, Map<String, TimedValue> changes, RpcAttempt attempt) {}
 
     /** The values by setting path. The system record has the same encoding. */
     static final RpcCodec<Map<String, TimedValue>> VALUES =
@@ -32,22 +30,19 @@ final class SettingsRpcs {
 
     /** The request has the caller's values, and the response those of group 1. */
     static final ShardGroupRpc<Map<String, TimedValue>, Map<String, TimedValue>> READ = ShardGroupRpc.of(
-                    "read settings", Effect.NONE, Idempotence.IDEMPOTENT, VALUES, VALUES)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    "read settings", Effect.NONE, Idempotence.IDEMPOTENT, VALUES, VALUES);
 
     /** Returns all committed values. */
     static final ShardGroupRpc<WriteSettingsRequest, Map<String, TimedValue>> WRITE = ShardGroupRpc.of(
                     "write settings",
                     Effect.WRITE,
                     Idempotence.DEDUPLICATED,
-                    fields(WriteSettingsRequest.class, BOOLEAN, VALUES, RpcAttempt.TRAILER),
-                    VALUES)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    fields(WriteSettingsRequest.class, BOOLEAN, VALUES, RpcAttempt.CODEC),
+                    VALUES);
 
     /** Makes a group pull the settings from group 1. */
     static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull settings", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    "pull settings", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private SettingsRpcs() {}
 }

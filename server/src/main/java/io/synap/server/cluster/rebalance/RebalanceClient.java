@@ -74,13 +74,7 @@ public final class RebalanceClient {
         try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
             return coordinator.call(rpc, request);
         } catch (RpcRefusedException e) {
-            ShardGroupTopology topology = clientFactory.node().groups();
-            throw topology.recognition().isCopy()
-                            || topology.supportsLevel(ShardGroupTopology.FIRST, rpc.featureLevel())
-                    ? new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage()))
-                    : new SynapException(
-                            ErrorCode.FEATURE_NOT_READY,
-                            "a rebalance needs feature level " + rpc.featureLevel() + " in group 1; upgrade it");
+            throw new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -54,7 +54,7 @@ final class RebalanceCodec {
                 GROUPS.read(in),
                 PLAN_WITHOUT_DISK_BYTES.read(in),
                 STRING.read(in));
-        // The encoding of a version without history files ends here, before the disk sizes.
+        // A record that a version without history files has stored ends here, before the disk sizes.
         return in.available() == 0
                 ? rebalance
                 : rebalance.withPlan(withDiskBytes(rebalance.plan(), in)).waitingFor(rebalance.waitsFor());

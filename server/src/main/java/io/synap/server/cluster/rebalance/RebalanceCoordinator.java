@@ -14,7 +14,6 @@ import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardSizeReport;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
@@ -93,8 +92,6 @@ public final class RebalanceCoordinator {
     private Rebalance handleStart(StartRebalanceRequest request) throws IOException, InterruptedException {
         List<Integer> drainedGroups =
                 request.drainedGroups().stream().distinct().sorted().toList();
-        // This throws unless all members support rebalancing.
-        node.featureLevel().use(RebalanceRpcs.START.featureLevel(), /* isMember= */ true);
         List<Integer> groupNumbers = allGroups();
         if (!groupNumbers.containsAll(drainedGroups) || drainedGroups.containsAll(groupNumbers)) {
             throw new SynapException(
@@ -151,7 +148,6 @@ public final class RebalanceCoordinator {
     private boolean isActiveCoordinator() {
         return node.role() == ReplicationRole.PRIMARY
                 && topology.ownGroup() == ShardGroupTopology.FIRST
-                && node.featureLevel().allows(FeatureLevel.REBALANCE)
                 && !rpc.isClosed();
     }
 

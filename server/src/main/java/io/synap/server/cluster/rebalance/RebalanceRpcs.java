@@ -5,7 +5,6 @@ import static io.synap.server.core.rpc.RpcCodec.INT32;
 import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -25,7 +24,6 @@ final class RebalanceRpcs {
     private RebalanceRpcs() {}
 
     private static <Q> ShardGroupRpc<Q, Rebalance> declare(String name, Effect effect, RpcCodec<Q> request) {
-        return ShardGroupRpc.of(name, effect, Idempotence.IDEMPOTENT, request, RebalanceCodec.REBALANCE)
-                .sinceLevel(FeatureLevel.REBALANCE);
+        return ShardGroupRpc.of(name, effect, Idempotence.IDEMPOTENT, request, RebalanceCodec.REBALANCE);
     }
 }

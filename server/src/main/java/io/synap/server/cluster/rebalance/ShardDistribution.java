@@ -56,7 +56,7 @@ record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigra
             if (status == null) {
                 throw new RpcRefusedException("group " + group.number() + " has no leader");
             }
-            ShardSizeReport sizes = ShardSizeReport.fetch(rpc, group.number(), status);
+            ShardSizeReport sizes = ShardSizeReport.fetch(rpc, group.number());
             groups.add(new Group(
                     group.number(),
                     status.featureLevel(),

@@ -46,17 +46,10 @@ public final class ColocationRules {
 
     /** The shards that cannot migrate; bit i is shard i. All shards must be locked. */
     static long pinnedShards(DataNode node) {
-        boolean canShare = canShareTopics(node.groups());
         return constraints(node).stream()
-                .filter(constraint -> !(constraint.isTopic() && canShare))
+                .filter(constraint -> !constraint.isTopic())
                 .mapToLong(Constraint::shards)
                 .reduce(0, (left, right) -> left | right);
-    }
-
-    /** Whether all groups are known to understand shared topics. */
-    public static boolean canShareTopics(ShardGroupTopology topology) {
-        int level = MigrationRpcs.SHARE_TOPICS.featureLevel();
-        return topology.supportsLevel(topology.ownGroup(), level) && topology.otherGroupsSupportLevel(level);
     }
 
     /**
@@ -99,8 +92,8 @@ public final class ColocationRules {
         } catch (RpcRefusedException e) {
             throw new RpcRefusedException(refusal + e.getMessage());
         } catch (SynapException e) {
-            // Only a reached limit is a permanent refusal. Other errors are retried, because a leader raises the
-            // feature level shortly after its election.
+            // Only a reached limit is a permanent refusal. Other errors are retried, because a group may be
+            // electing its leader.
             throw e.code() == ErrorCode.LIMIT_REACHED
                     ? new RpcRefusedException(refusal + e.getMessage())
                     : new IOException(refusal + e.getMessage(), e);

@@ -2,7 +2,6 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -61,11 +60,6 @@ public final class GlobalStateSync {
         return rpc.ownGroupNumber() == ShardGroupTopology.FIRST;
     }
 
-    /** Whether this group has the feature level for shared state. */
-    public boolean isEnabled() {
-        return node.featureLevel().allows(FeatureLevel.SHARED_STATE);
-    }
-
     /** Runs a task four times a second, and once a second while it fails. */
     public void schedulePeriodic(String subject, Task task) {
         tasks.add(new PeriodicSync(subject, 1, task));
@@ -81,9 +75,7 @@ public final class GlobalStateSync {
         ShardGroupHints.PollSchedule schedule = rpc.hints().schedule(ShardGroupTopology.FIRST);
         tasks.add(new PeriodicSync(subject, ROUNDS_PER_PULL, () -> {
             // The schedule skips the pull while group 1 is known to be unchanged since the last completed pull.
-            if (schedule.tryBegin()
-                    && shouldPull()
-                    && node.groups().supportsLevel(ShardGroupTopology.FIRST, pullRpc.featureLevel())) {
+            if (schedule.tryBegin() && shouldPull() && node.groups().leader(ShardGroupTopology.FIRST) != null) {
                 pull.run();
                 schedule.complete();
             }
@@ -97,14 +89,13 @@ public final class GlobalStateSync {
     }
 
     private boolean shouldPull() {
-        return node.role() == ReplicationRole.PRIMARY && isEnabled() && !isFirstGroup();
+        return node.role() == ReplicationRole.PRIMARY && !isFirstGroup();
     }
 
     /** Asks each reachable group to pull a subject, and blocks until each has responded. */
     public void notifyGroups(String subject, ShardGroupRpc<NoBody, NoBody> pullRpc) {
         List<Integer> groups = new ArrayList<>(node.groups().otherGroups());
-        groups.removeIf(group ->
-                node.groups().leader(group) == null || !node.groups().supportsLevel(group, pullRpc.featureLevel()));
+        groups.removeIf(group -> node.groups().leader(group) == null);
         groups.addFirst(rpc.ownGroupNumber());
         groups.removeIf(group -> group == ShardGroupTopology.FIRST);
         for (int group : groups) {

@@ -11,7 +11,6 @@ import io.synap.replication.clock.ClusterTime;
 import io.synap.server.cluster.sharding.TopologyRpcs.RecoveryRequest;
 import io.synap.server.cluster.sharding.TopologyRpcs.RecoveryResponse;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -77,7 +76,7 @@ final class IncarnationCoordinator {
     /** Stores the highest known incarnation, unless the record has it. The leader calls this periodically. */
     void store() throws IOException, InterruptedException {
         long highest = highestKnown();
-        if (highest > stored() && node.featureLevel().allows(FeatureLevel.INCARNATIONS)) {
+        if (highest > stored()) {
             committer.storeRecord(RECORD, Long.toString(highest));
         }
     }
@@ -127,14 +126,7 @@ final class IncarnationCoordinator {
      * @param shards bit i is shard i
      */
     void startBeforeServing(ShardMigrationCommitter.Operations operations, long shards, Knowledge known) {
-        if (node.featureLevel().inUse() >= FeatureLevel.INCARNATIONS) {
-            start(operations, known, shard -> (shards & 1L << shard) != 0);
-        } else if (shards != 0) {
-            LOG.warn(
-                    "this group is below feature level {}, so the versions, ids and offsets of the shards that it"
-                            + " takes over can repeat",
-                    FeatureLevel.INCARNATIONS);
-        }
+        start(operations, known, shard -> (shards & 1L << shard) != 0);
     }
 
     /** Serves the locked shards of a lost group in another incarnation. */

@@ -31,7 +31,7 @@ final class MigrationChunkSender implements AutoCloseable {
     /**
      * Continues an attempt that the target has begun.
      *
-     * @param windowChunks the most chunks in flight; 1 for a target that does not know series
+     * @param windowChunks the most chunks in flight
      */
     MigrationChunkSender(
             ClusterScheduler scheduler, ShardLeaderClient target, int shard, long fencingToken, int windowChunks) {

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -75,34 +74,29 @@ final class MigrationFileReceiver implements AutoCloseable {
         List<HistoryFileId> missing = request.fileIds().stream()
                 .filter(fileId -> !store.isStored(fileId))
                 .toList();
-        return new FileInventory(store.spareDiskBytes(), missing, Optional.of(RpcWindow.affordableChunks()));
+        return new FileInventory(store.spareDiskBytes(), missing, RpcWindow.affordableChunks());
     }
 
-    /** Writes a chunk of a file. The last chunk is acknowledged only after the file is verified and durable. */
-    NoBody receiveChunk(FileChunkRequest request) throws IOException, InterruptedException {
-        // This source has awaited the response to the preceding chunk.
-        write(request, transfers.get(request.shard()).generation(), Duration.ZERO);
-        return NoBody.INSTANCE;
-    }
-
-    /** Like {@link #receiveChunk} for chunks of one shard. Concurrent calls write different files in parallel. */
+    /**
+     * Writes chunks of one shard's files. A file's last chunk is acknowledged only after the file is verified and durable.
+     * Concurrent calls write different files in parallel.
+     */
     NoBody receiveChunks(List<FileChunkRequest> chunks) throws IOException, InterruptedException {
         if (!chunks.isEmpty()) {
             long generation = transfers.get(chunks.getFirst().shard()).generation();
             for (FileChunkRequest chunk : chunks) {
-                write(chunk, generation, PREDECESSOR_TIMEOUT);
+                write(chunk, generation);
             }
         }
         return NoBody.INSTANCE;
     }
 
-    private void write(FileChunkRequest chunk, long generation, Duration predecessorTimeout)
-            throws IOException, InterruptedException {
+    private void write(FileChunkRequest chunk, long generation) throws IOException, InterruptedException {
         Transfer transfer = transfers.get(chunk.shard());
         // A chunk that waits in vain may be a straggler of an earlier attempt, so it does not fail the transfer.
         IncomingHistoryFile partialFile = chunk.position() == 0
                 ? null
-                : transfer.take(chunk, generation, node.scheduler().deadline(predecessorTimeout));
+                : transfer.take(chunk, generation, node.scheduler().deadline(PREDECESSOR_TIMEOUT));
         try {
             append(chunk, generation, partialFile == null ? transfer.begin(chunk) : partialFile);
         } catch (IOException e) {

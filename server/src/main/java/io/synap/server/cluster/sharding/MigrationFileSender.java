@@ -12,7 +12,6 @@ import io.synap.server.cluster.sharding.MigrationRpcs.FileChunkRequest;
 import io.synap.server.cluster.sharding.MigrationRpcs.FileInventory;
 import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -65,11 +64,6 @@ final class MigrationFileSender implements Closeable {
         int run(ShardLeaderClient voter, int voterCount) throws IOException;
     }
 
-    @FunctionalInterface
-    private interface ChunkSink {
-        void add(FileChunkRequest chunk) throws IOException;
-    }
-
     private static final Logger LOG = LoggerFactory.getLogger(MigrationFileSender.class);
     private static final long HEARTBEAT_SECONDS = 5;
 
@@ -95,9 +89,6 @@ final class MigrationFileSender implements Closeable {
     /** Kept until the end of a copy round, because connecting takes four round trips. They would be idle afterwards. */
     private final Map<ClusterMember, ShardLeaderClient> voterClients = new HashMap<>();
 
-    /** Whether all voters accept batches of chunks, several at a time. */
-    private boolean sendsBatches;
-
     /** The most RPCs in flight to one voter. */
     private int windowChunks = 1;
 
@@ -110,9 +101,8 @@ final class MigrationFileSender implements Closeable {
         this.targetHold = targetHold;
     }
 
-    /** Sends chunks in batches and within a window. The target must have {@link FeatureLevel#MIGRATION_WINDOW}. */
+    /** Sets the window that the target has granted. */
     void useWindow(int chunks) {
-        sendsBatches = true;
         windowChunks = chunks;
     }
 
@@ -129,7 +119,7 @@ final class MigrationFileSender implements Closeable {
     /**
      * Checks, without side effects, that the target can store the shard's current files.
      *
-     * @throws IOException if a voter is down, or lacks disk space or the feature level
+     * @throws IOException if a voter is down, or lacks disk space
      */
     void checkTargetCanStoreFiles() throws IOException, InterruptedException {
         List<List<HistoryFileId>> batches = splitIntoBatches(historyFilesOf(shard));
@@ -219,27 +209,21 @@ final class MigrationFileSender implements Closeable {
     /** Returns the window for a voter, within the target's grant and the heaps of the voter and of this server. */
     private int windowChunksFor(FileInventory inventory, int voterCount) {
         int chunksMax = Math.min(windowChunks, RpcWindow.affordableChunksForEachOf(voterCount));
-        return Math.clamp(inventory.windowChunks().orElse(chunksMax), 1, chunksMax);
+        return Math.clamp(inventory.windowChunks(), 1, chunksMax);
     }
 
     private void sendFiles(ShardLeaderClient voter, int voterWindowChunks, List<HistoryFileId> fileIds)
             throws IOException {
-        if (!sendsBatches) {
-            for (HistoryFileId fileId : fileIds) {
-                send(chunk -> voter.call(MigrationRpcs.FILE_CHUNK, chunk), fileId);
-            }
-            return;
-        }
         try (var batcher = new MigrationFileBatcher(
                 node.scheduler(), voterWindowChunks, batch -> voter.prepare(MigrationRpcs.FILE_CHUNKS, batch))) {
             for (HistoryFileId fileId : fileIds) {
-                send(batcher::add, fileId);
+                send(batcher, fileId);
             }
             batcher.flush();
         }
     }
 
-    private void send(ChunkSink sink, HistoryFileId fileId) throws IOException {
+    private void send(MigrationFileBatcher batcher, HistoryFileId fileId) throws IOException {
         OutgoingHistoryFile file;
         try {
             file = store().openForSending(fileId);
@@ -260,7 +244,7 @@ final class MigrationFileSender implements Closeable {
                     throw new IOException(store().path(fileId) + " is truncated");
                 }
                 Bytes content = Bytes.of(length == buffer.length ? buffer : Arrays.copyOf(buffer, length));
-                sink.add(new FileChunkRequest(shard.index(), fileId, !shard.isServed(), file.size(), sent, content));
+                batcher.add(new FileChunkRequest(shard.index(), fileId, !shard.isServed(), file.size(), sent, content));
                 sent += length;
             }
         }
@@ -268,7 +252,7 @@ final class MigrationFileSender implements Closeable {
 
     /** Runs the task in parallel on all voters that have not failed, and returns the highest result. */
     private int runOnVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
-        List<ClusterMember> voters = fetchVotersAndCheckFeatureLevel();
+        List<ClusterMember> voters = ShardGroupStatus.fetch(target).members();
         ExecutorService threads = new ThreadPoolExecutor(
                 voters.size(),
                 voters.size(),
@@ -298,17 +282,6 @@ final class MigrationFileSender implements Closeable {
                 var _ = threads.shutdownNow();
             }
         }
-    }
-
-    private List<ClusterMember> fetchVotersAndCheckFeatureLevel() throws IOException {
-        ShardGroupStatus status = ShardGroupStatus.fetch(target);
-        int level = MigrationRpcs.FILE_CHUNK.featureLevel();
-        if (status.featureLevel() < level) {
-            throw new IOException("shard " + shard.index() + " has history files, and group " + targetGroup
-                    + " does not have feature level " + level
-                    + "; upgrade and start all of its members");
-        }
-        return status.members();
     }
 
     private int awaitWithHeartbeats(Future<Integer> result, boolean sendsHeartbeats)

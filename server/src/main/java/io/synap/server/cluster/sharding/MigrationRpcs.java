@@ -11,7 +11,6 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
@@ -33,7 +32,7 @@ public final class MigrationRpcs {
      * Asks the target to start receiving a shard.
      *
      * @param ownershipEpoch the shard's migration count before this migration
-     * @param heapBytes the estimated heap usage of the shard; 0 from earlier versions
+     * @param heapBytes the estimated heap usage of the shard
      */
     record BeginShardRequest(
             int shard,
@@ -49,13 +48,11 @@ public final class MigrationRpcs {
      * The state of a shard on the target.
      *
      * @param fencingToken {@link MigrationTarget#ALREADY_MIGRATED} if the target has received the shard before
-     * @param ownershipEpoch the shard's migration count on the target; 0 from earlier versions
-     * @param hasLeft whether the shard has left the target again; false from earlier versions
-     * @param windowChunks the most chunks that the source may have in flight; absent below
-     *     {@link FeatureLevel#MIGRATION_WINDOW}
+     * @param ownershipEpoch the shard's migration count on the target
+     * @param hasLeft whether the shard has left the target again
+     * @param windowChunks the most chunks that the source may have in flight
      */
-    record BeginShardResponse(
-            long fencingToken, long ownershipEpoch, boolean hasLeft, Optional<Integer> windowChunks) {}
+    record BeginShardResponse(long fencingToken, long ownershipEpoch, boolean hasLeft, int windowChunks) {}
 
     /**
      * The next frames of a shard's image or log.
@@ -78,9 +75,9 @@ public final class MigrationRpcs {
     /**
      * A voter's usable disk space, and the requested files that it lacks.
      *
-     * @param windowChunks the most chunks in flight that the voter's heap allows; absent from earlier versions
+     * @param windowChunks the most chunks in flight that the voter's heap allows
      */
-    record FileInventory(long usableDiskBytes, List<HistoryFileId> missing, Optional<Integer> windowChunks) {}
+    record FileInventory(long usableDiskBytes, List<HistoryFileId> missing, int windowChunks) {}
 
     record FileChunkRequest(
             int shard, HistoryFileId fileId, boolean isInCutover, long fileBytes, long position, Bytes content) {}
@@ -91,6 +88,7 @@ public final class MigrationRpcs {
      * Asks group 1 to convert topics to shared ones.
      *
      * @param targetGroup a group that must receive copies of all shared topics, or 0
+     * @param attempt absent in the request of a migration, which is sent once
      */
     public record ShareTopicsRequest(List<Bytes> topics, int targetGroup, Optional<RpcAttempt> attempt) {}
 
@@ -119,17 +117,8 @@ public final class MigrationRpcs {
                     "begin shard",
                     Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
-                    fields(
-                            BeginShardRequest.class,
-                            INT32,
-                            INT32,
-                            INT64,
-                            BOOLEAN,
-                            INT64,
-                            INT64,
-                            INT32,
-                            INT64.orElse(0L)),
-                    fields(BeginShardResponse.class, INT64, INT64.orElse(0L), BOOLEAN.orElse(false), INT32.optional()))
+                    fields(BeginShardRequest.class, INT32, INT32, INT64, BOOLEAN, INT64, INT64, INT32, INT64),
+                    fields(BeginShardResponse.class, INT64, INT64, BOOLEAN, INT32))
             .withoutErrorCode();
 
     /** Returns the next fencing token. */
@@ -144,13 +133,11 @@ public final class MigrationRpcs {
                     Idempotence.AT_MOST_ONCE,
                     fields(FollowingChunkRequest.class, INT64, CHUNK_REQUEST),
                     INT64)
-            .sinceLevel(FeatureLevel.MIGRATION_WINDOW)
             .withoutErrorCode();
 
     /** Keeps the target from deleting history files. Returns the next fencing token. */
     static final ShardGroupRpc<HistoryFilesRequest, Long> HOLD_FILES = ShardGroupRpc.of(
                     "hold history files", Effect.WRITE, Idempotence.AT_MOST_ONCE, FILES_REQUEST, INT64)
-            .sinceLevel(FeatureLevel.HISTORY)
             .withoutErrorCode();
 
     static final ShardGroupRpc<HistoryFilesRequest, FileInventory> MISSING_FILES = ShardGroupRpc.of(
@@ -158,22 +145,11 @@ public final class MigrationRpcs {
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     FILES_REQUEST,
-                    fields(FileInventory.class, INT64, FILE_IDS, INT32.optional()))
-            .sinceLevel(FeatureLevel.HISTORY)
+                    fields(FileInventory.class, INT64, FILE_IDS, INT32))
             .withAdmission(Admission.ALSO_ON_FOLLOWERS)
             .withoutErrorCode();
 
-    static final ShardGroupRpc<FileChunkRequest, NoBody> FILE_CHUNK = ShardGroupRpc.of(
-                    "piece of history file",
-                    Effect.WRITE,
-                    Idempotence.AT_MOST_ONCE,
-                    fields(FileChunkRequest.class, INT32, SINGLE_FILE_ID, BOOLEAN, INT64, INT64, REMAINING_BYTES),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.HISTORY)
-            .withAdmission(Admission.ALSO_ON_FOLLOWERS)
-            .withoutErrorCode();
-
-    /** Like {@link #FILE_CHUNK} for several chunks. A chunk may overtake its predecessor, and then waits for it. */
+    /** Writes chunks of history files. A chunk may overtake its predecessor, and then waits for it. */
     static final ShardGroupRpc<List<FileChunkRequest>, NoBody> FILE_CHUNKS = ShardGroupRpc.of(
                     "pieces of history files",
                     Effect.WRITE,
@@ -181,7 +157,6 @@ public final class MigrationRpcs {
                     fields(FileChunkRequest.class, INT32, SINGLE_FILE_ID, BOOLEAN, INT64, INT64, BYTES)
                             .list(),
                     NO_BODY)
-            .sinceLevel(FeatureLevel.MIGRATION_WINDOW)
             .withAdmission(Admission.ALSO_ON_FOLLOWERS)
             .withoutErrorCode();
 
@@ -202,9 +177,8 @@ public final class MigrationRpcs {
                     "share topics",
                     Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
-                    fields(ShareTopicsRequest.class, BYTES.list(), INT32, RpcAttempt.TRAILER),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    fields(ShareTopicsRequest.class, BYTES.list(), INT32, RpcAttempt.CODEC.optional()),
+                    NO_BODY);
 
     private MigrationRpcs() {}
 }

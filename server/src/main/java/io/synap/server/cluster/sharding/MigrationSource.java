@@ -20,7 +20,6 @@ import io.synap.replication.log.WalTailer;
 import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardRequest;
 import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardResponse;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.CutoverGate;
 import java.io.IOException;
@@ -169,11 +168,6 @@ final class MigrationSource {
             return;
         }
         if (fencingToken == MigrationTarget.ALREADY_MIGRATED && beginResponse.hasLeft()) {
-            if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
-                // An older Synap version does not know superseded copies. It would serve this one, and later delete it
-                // with the writes that it had accepted.
-                throw new IOException("the shard has left that group again; upgrade all members of this group");
-            }
             // The target received the shard, but it has since migrated elsewhere. If this group was restored from a
             // backup taken during the cutover, the shard may have returned here after that backup, and this copy may be
             // the only one. So keep it as superseded, which is encoded as SERVED with another group's number. It is
@@ -196,10 +190,8 @@ final class MigrationSource {
     /** Sends the shard to a target that has begun this attempt, and returns when the target serves it. */
     private void transfer(BeginShardResponse beginResponse, ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
-        int windowChunks = Math.clamp(beginResponse.windowChunks().orElse(1), 1, RpcWindow.affordableChunks());
-        if (beginResponse.windowChunks().isPresent()) {
-            fileSender.useWindow(windowChunks);
-        }
+        int windowChunks = Math.clamp(beginResponse.windowChunks(), 1, RpcWindow.affordableChunks());
+        fileSender.useWindow(windowChunks);
         try (MigrationChunkSender sender = new MigrationChunkSender(
                 node.scheduler(), target, shardIndex, beginResponse.fencingToken(), windowChunks)) {
             chunkSender = sender;

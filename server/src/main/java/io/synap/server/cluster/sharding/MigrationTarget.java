@@ -22,7 +22,6 @@ import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -145,12 +144,7 @@ final class MigrationTarget {
                 windowChunks[0] = windowChunksFor(request.sourceGroup());
             }
         });
-        boolean hasWindow = node.featureLevel().allows(FeatureLevel.MIGRATION_WINDOW);
-        return new BeginShardResponse(
-                fencingToken[0],
-                ownershipEpoch[0],
-                hasLeft[0],
-                hasWindow ? Optional.of(windowChunks[0]) : Optional.empty());
+        return new BeginShardResponse(fencingToken[0], ownershipEpoch[0], hasLeft[0], windowChunks[0]);
     }
 
     /**
@@ -203,7 +197,6 @@ final class MigrationTarget {
         List<HistoryFileId> fileIds = request.fileIds();
         Shard shard = node.engine().shard(shardIndex);
         long[] fencingToken = new long[1];
-        node.featureLevel().use(MigrationRpcs.HOLD_FILES.featureLevel(), /* isMember= */ true);
         committer.commit(1L << shardIndex, operations -> {
             var _ = requireArrivingWithToken(shard, request.fencingToken());
             if (!fileIds.isEmpty()) {

@@ -9,7 +9,6 @@ import io.synap.server.core.rpc.RpcAttempt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
-import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
@@ -39,13 +38,9 @@ public final class RpcAttempts {
     }
 
     /** Records an attempt, and returns whether a later attempt of the same request has already arrived. */
-    public synchronized boolean isSuperseded(Optional<RpcAttempt> trailer) throws IOException, InterruptedException {
-        // Earlier versions do not number their attempts.
-        if (trailer.isEmpty()) {
-            return false;
-        }
-        long id = trailer.get().requestId();
-        int attempt = trailer.get().number();
+    public synchronized boolean isSuperseded(RpcAttempt arrived) throws IOException, InterruptedException {
+        long id = arrived.requestId();
+        int attempt = arrived.number();
         SequencedMap<Long, Integer> attempts = read();
         int latest = attempts.getOrDefault(id, 1);
         if (attempt > latest) {

@@ -33,7 +33,6 @@ public final class RpcRetries {
     private final Deadline deadline;
     private final RequestEffects request;
     private final Set<Integer> groupsInDoubt = new HashSet<>();
-    private boolean hasMetMigration;
     private SynapException lastFailure = new SynapException(ErrorCode.SHARD_MOVING);
 
     /** The term of the leader to which the last attempt was sent; 0 before the first. */
@@ -101,7 +100,6 @@ public final class RpcRetries {
             }
             throw giveUp(error);
         }
-        hasMetMigration |= code == ErrorCode.SHARD_MOVING;
         // The location and the role of the other node mean nothing to this node's client.
         lastFailure = switch (code) {
             case MOVED -> new SynapException(ErrorCode.SHARD_MOVING);
@@ -148,11 +146,6 @@ public final class RpcRetries {
             }
             throw e;
         }
-    }
-
-    /** Whether a handler has responded with SHARD_MOVING. */
-    boolean hasMetMigration() {
-        return hasMetMigration;
     }
 
     /** Whether the deadline has expired while the group had no leader. */

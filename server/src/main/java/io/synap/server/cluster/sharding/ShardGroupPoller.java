@@ -6,7 +6,6 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -22,6 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls another shard group for its leader, shards, members and time, until that group is removed. It runs on each
  * member, on its own thread. {@link ShardGroupHints} skips the polls of a group that is known to be unchanged.
+ *
+ * <p>A group below the lowest supported feature level counts as having no leader.
  *
  * <p>If both groups have a shard, the higher migration count (the ownership epoch) wins, and the leader deletes its
  * stale copy. The exception is a take-over, in which an operator gave the shard to the other group without its data.
@@ -80,6 +81,7 @@ final class ShardGroupPoller {
      */
     boolean run() throws IOException, InterruptedException {
         boolean wasReachable = true;
+        boolean wasOutdated = false;
         try (ShardLeaderClient client = clientFactory.leaderClient(peerGroup, TIMEOUT)) {
             ShardGroupHints.PollSchedule schedule = hints.schedule(peerGroup);
             // begin() waits until a poll is due. A poll that is not marked complete is repeated.
@@ -96,12 +98,17 @@ final class ShardGroupPoller {
                     // Forget the group's leader, so that no client is forwarded to it.
                     groupTopology.setLeader(peerGroup, null);
                     hints.onPoll(peerGroup, ShardGroupHints.NO_REVISION);
-                    if (wasReachable
+                    // A group that was down can return with a level that is too low, which needs its own warning.
+                    boolean isOutdated = groupTopology.isOutdated(peerGroup);
+                    if (isOutdated && !wasOutdated) {
+                        LOG.warn("{}", groupTopology.describeOutdated(peerGroup));
+                    } else if (wasReachable
                             && !groupTopology.recognition().isCopy()
                             && !node.scheduler().isStopping()) {
                         LOG.warn("the leader of group {} does not answer: {}", peerGroup, e.getMessage());
                     }
                     wasReachable = false;
+                    wasOutdated = isOutdated;
                 }
                 node.scheduler().sleep(INTERVAL);
             }
@@ -120,6 +127,9 @@ final class ShardGroupPoller {
         status.moves()
                 .forEach((shard, migrationCount) -> groupTopology.recordPlacement(peerGroup, shard, migrationCount));
         groupTopology.setFeatureLevel(peerGroup, status.featureLevel());
+        if (groupTopology.isOutdated(peerGroup)) {
+            throw new RpcRefusedException(groupTopology.describeOutdated(peerGroup));
+        }
         // Publish the other group's leader only if that group still lists this one, so that a removed group forwards no
         // clients to the cluster.
         groupTopology.setLeader(
@@ -161,7 +171,6 @@ final class ShardGroupPoller {
             throws IOException, InterruptedException {
         long incarnation = incarnations.highestKnown();
         if (incarnation > exchangedIncarnation
-                && status.featureLevel() >= FeatureLevel.INCARNATIONS
                 && status.topology().others().contains(groupTopology.ownGroup())) {
             incarnations.exchange(client, incarnation);
             exchangedIncarnation = incarnation;
@@ -170,7 +179,7 @@ final class ShardGroupPoller {
 
     /**
      * Reports groups that group 1 does not know: after a restore, it does not poll the groups that were added after its
-     * backup. Earlier versions ignore the request body.
+     * backup.
      */
     private void reportGroupsUnknownToFirstGroup(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology)
             throws IOException {

@@ -411,10 +411,6 @@ public final class ShardGroupRpcClient implements ScatterGather {
             if (pendingShards == 0) {
                 return responses;
             }
-            if (rpc.perGroup().writes() && retries.hasMetMigration()) {
-                // Earlier versions also respond with SHARD_MOVING after their handler has written.
-                RequestEffects.ofThread().markChanged();
-            }
             retries.awaitRetry();
         }
     }
@@ -453,8 +449,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
             try {
                 return call(group, rpc, request.get(), retries::beforeSend);
             } catch (RpcRefusedException e) {
-                // A restored copy of a group is refused for another reason, and never learns the levels of the others.
+                // An outdated group and a restored copy of a group are refused for other reasons.
                 throw topology.supportsLevel(group, rpc.featureLevel())
+                                || topology.isOutdated(group)
                                 || topology.recognition().isCopy()
                         ? e
                         : new RpcRefusedException(e.getMessage() + "; it needs feature level " + rpc.featureLevel());

@@ -11,6 +11,7 @@ import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -48,7 +49,7 @@ final class ShardGroupRpcCodec {
     static <Q> Q decodeRequest(ShardGroupRpc<Q, ?> rpc, byte[] request) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(request));
         var _ = HEADER.read(in);
-        return rpc.requestCodec().read(in);
+        return readBody(rpc, rpc.requestCodec(), in);
     }
 
     static <Q, R> byte[] encodeResponse(ShardGroupRpc<Q, R> rpc, Q request, R response) throws IOException {
@@ -99,7 +100,16 @@ final class ShardGroupRpcCodec {
         if (!errorCode.isEmpty()) {
             throw new SynapException(ErrorCode.valueOf(errorCode), STRING.read(in));
         }
-        return rpc.responseCodec().apply(request).read(in);
+        return readBody(rpc, rpc.responseCodec().apply(request), in);
+    }
+
+    private static <T> T readBody(ShardGroupRpc<?, ?> rpc, RpcCodec<T> codec, DataInputStream in) throws IOException {
+        try {
+            return codec.read(in);
+        } catch (EOFException e) {
+            throw new IOException(
+                    "a message of the RPC '" + rpc.name() + "' lacks a field; all groups need version 1.2 or later", e);
+        }
     }
 
     static byte[] toArray(ByteBuffer buffer) {

@@ -173,7 +173,6 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         rpcClient.registerHandler(MigrationRpcs.FOLLOWING_CHUNK, migrationTarget::handleFollowingChunk);
         rpcClient.registerHandler(MigrationRpcs.HOLD_FILES, migrationTarget::handleHoldHistoryFiles);
         rpcClient.registerHandler(MigrationRpcs.MISSING_FILES, fileReceiver::listMissingFiles);
-        rpcClient.registerHandler(MigrationRpcs.FILE_CHUNK, fileReceiver::receiveChunk);
         rpcClient.registerHandler(MigrationRpcs.FILE_CHUNKS, fileReceiver::receiveChunks);
         rpcClient.registerHandler(
                 MigrationRpcs.TAKE_OVER, request -> migrationTarget.handleTakeOver(request, restoreFence));

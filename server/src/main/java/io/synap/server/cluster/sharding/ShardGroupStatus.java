@@ -15,9 +15,8 @@ import java.util.Optional;
  * @param moves the migration count of each shard that the group owns, by shard index
  * @param leaving the shards that are migrating to another group; bit i is shard i
  * @param usedBytes the size of the group's data
- * @param featureLevel the level that all members support; optional on the wire, because earlier versions neither send
- *     nor read it
- * @param revision see {@link ShardGroupAnnouncer}; also optional on the wire
+ * @param featureLevel the level that all members support
+ * @param revision see {@link ShardGroupAnnouncer}
  * @param leaderAdvertised the leader's address for clients, if it differs; the encoding of {@code leader} omits it
  */
 public record ShardGroupStatus(

@@ -9,6 +9,7 @@ import io.synap.replication.raft.ShardGroupRpcConnection;
 import io.synap.replication.raft.TlsFailureLogger;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.RequestEffects;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,6 +42,9 @@ public final class ShardLeaderClient implements Closeable {
      */
     private @Nullable GroupCopyGuard guard;
 
+    /** Has the feature level that the target group has reported. Null if the guard is. */
+    private @Nullable ShardGroupTopology groups;
+
     /** The member that is called instead of the leader. */
     private @Nullable ClusterMember fixedMember;
 
@@ -69,12 +73,14 @@ public final class ShardLeaderClient implements Closeable {
         ShardLeaderClient client = new ShardLeaderClient(raftClient, targetGroup, members, topology, timeout);
         client.fixedMember = member;
         client.guard = guard;
+        client.groups = groups;
         return client;
     }
 
-    /** Makes the guard check each request of this client. */
-    ShardLeaderClient guardedBy(GroupCopyGuard copyGuard) {
+    /** Makes the guard check each request of this client, and refuses all requests but polls to an outdated group. */
+    ShardLeaderClient guardedBy(GroupCopyGuard copyGuard, ShardGroupTopology groupTopology) {
         guard = copyGuard;
+        groups = groupTopology;
         return this;
     }
 
@@ -112,6 +118,9 @@ public final class ShardLeaderClient implements Closeable {
 
     /** Does the slow steps before an RPC: the guard's check and the discovery of the leader. */
     void connectFor(ShardGroupRpc<?, ?> rpc) throws IOException {
+        if (groups != null && groups.isOutdated(targetGroup) && !rpc.equals(TopologyRpcs.STATUS)) {
+            throw new RpcRefusedException(groups.describeOutdated(targetGroup));
+        }
         if (guard != null) {
             guard.admit(targetGroup, rpc, this);
         }

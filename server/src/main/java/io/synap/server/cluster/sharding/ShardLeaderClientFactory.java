@@ -28,7 +28,7 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient
     /** A client for the leader of a group. The caller closes it. */
     public ShardLeaderClient leaderClient(int group, Duration timeout) {
         return new ShardLeaderClient(raftClient, group, () -> members(group), this::topology, timeout)
-                .guardedBy(new GroupCopyGuard(this));
+                .guardedBy(new GroupCopyGuard(this), node.groups());
     }
 
     ShardLeaderClient leaderClient(int group) {

@@ -5,11 +5,9 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -27,31 +25,10 @@ import java.util.stream.IntStream;
 public record ShardSizeReport(
         List<Long> bytes, long pinned, long maxBytes, boolean isUnused, List<Long> diskBytes, long spareDiskBytes) {
 
-    static final List<Long> NO_HISTORY = Collections.nCopies(HashSlots.SHARDS, 0L);
-
     /** The request is retried for this long, because a pooled connection may point to a former leader. */
     private static final long RETRY_MILLIS_MAX = 1_000;
 
-    /**
-     * Fetches a group's report from its leader. If the group's feature level is too low, all its shards are assumed to
-     * have the same size.
-     */
-    public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group, ShardGroupStatus status)
-            throws IOException, InterruptedException {
-        if (status.featureLevel() < TopologyRpcs.SHARD_SIZES.featureLevel()) {
-            long mean = status.usedBytes() / Math.max(1, status.moves().size());
-            return new ShardSizeReport(
-                    Collections.nCopies(HashSlots.SHARDS, mean),
-                    /* pinned= */ 0,
-                    /* maxBytes= */ 0,
-                    /* isUnused= */ false,
-                    NO_HISTORY,
-                    /* spareDiskBytes= */ 0);
-        }
-        return fetch(rpc, group);
-    }
-
-    /** Fetches the report of a group that supports {@link FeatureLevel#REBALANCE}. */
+    /** Fetches a group's report from its leader. */
     public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group) throws IOException, InterruptedException {
         try {
             return rpc.callWithRetry(() -> group, RETRY_MILLIS_MAX, TopologyRpcs.SHARD_SIZES, () -> NoBody.INSTANCE);

@@ -13,7 +13,6 @@ import io.synap.replication.raft.AdvertisedAddress;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.cluster.sharding.ShardGroupNameClient.Placement;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -21,7 +20,6 @@ import io.synap.server.core.rpc.ShardGroupRpc.Admission;
 import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import io.synap.server.core.topology.LeaderTracker.Server;
-import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -110,8 +108,8 @@ final class TopologyRpcs {
                             INT64,
                             INT64,
                             TOPOLOGY,
-                            INT32.orElse(ShardGroupTopology.UNREPORTED_LEVEL),
-                            INT64.orElse(ShardGroupHints.NO_REVISION),
+                            INT32,
+                            INT64,
                             ADVERTISED.optional()))
             .withAdmission(Admission.ALSO_UNLISTED_GROUPS)
             .withoutErrorCode();
@@ -121,15 +119,7 @@ final class TopologyRpcs {
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     NO_BODY,
-                    fields(
-                            ShardSizeReport.class,
-                            SIZES,
-                            INT64,
-                            INT64,
-                            BOOLEAN,
-                            SIZES.orElse(ShardSizeReport.NO_HISTORY),
-                            INT64.orElse(0L)))
-            .sinceLevel(FeatureLevel.REBALANCE);
+                    fields(ShardSizeReport.class, SIZES, INT64, INT64, BOOLEAN, SIZES, INT64));
 
     /** See {@link IncarnationCoordinator}. */
     static final ShardGroupRpc<RecoveryRequest, RecoveryResponse> RECOVERY = ShardGroupRpc.of(
@@ -137,8 +127,7 @@ final class TopologyRpcs {
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(RecoveryRequest.class, INT32, INT64),
-                    fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS))
-            .sinceLevel(FeatureLevel.INCARNATIONS);
+                    fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS));
 
     /** Tells a leader to poll the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> GROUP_CHANGED =

@@ -10,7 +10,6 @@ import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.oplog.IdempotencySessionId;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.rpc.NoBody;
@@ -39,18 +38,15 @@ public final class CommandRpcs {
 
     /** Executes a read, or a write in an idempotency session. */
     public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE = ShardGroupRpc.of(
-                    "execute command", Effect.WRITE, Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY)
-            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+                    "execute command", Effect.WRITE, Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY);
 
     /** Executes any other write. */
     public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE_ONCE = ShardGroupRpc.of(
-                    "execute command once", Effect.WRITE, Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY)
-            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+                    "execute command once", Effect.WRITE, Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY);
 
     /** Precedes an RPC that is never retried, so that it is not sent on a pooled connection to a former leader. */
     public static final ShardGroupRpc<NoBody, NoBody> PROBE = ShardGroupRpc.of(
-                    "probe leader", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
-            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+                    "probe leader", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private CommandRpcs() {}
 }

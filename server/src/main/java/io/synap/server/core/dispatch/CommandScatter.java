@@ -9,7 +9,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.time.Duration;
@@ -22,8 +21,6 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Executes the commands that span shard groups and need not be atomic. Each group runs the ordinary handler on its
  * part, as a {@link RemoteCommand}, and the results are merged here. Confined to one event loop, except where noted.
- *
- * <p>If a group has a lower feature level, a split command fails with CROSS_SLOT, and statistics omit that group.
  */
 public final class CommandScatter {
     /**
@@ -78,7 +75,7 @@ public final class CommandScatter {
                 throw e;
             }
             long shards = executor.access().refusedShards();
-            if (!scattersHere(call, shards)) {
+            if (!scattersHere(call)) {
                 throw e;
             }
             if (call.out().size() != sizeBefore) {
@@ -94,7 +91,7 @@ public final class CommandScatter {
     }
 
     private void sum(CommandCall call, String route, CommandHandler handler) {
-        if (node.groups().servesAll() || call.isRemoteCommand() || !canSum() || !scattersHere(call, /* shards= */ 0)) {
+        if (node.groups().servesAll() || call.isRemoteCommand() || !canSum() || !scattersHere(call)) {
             handler.handle(call);
             return;
         }
@@ -109,7 +106,6 @@ public final class CommandScatter {
         LeaderTracker leader = node.leaderTracker();
         return leader != null
                 && (!node.isNonLeaderMember() || leader.hasLeaderContact())
-                && node.groups().supportsLevel(node.groups().ownGroup(), FeatureLevel.REMOTE_COMMANDS)
                 && (executor.currentReply().commandName().equals("kv.stats")
                         || executor.access().keys().keyCount() <= SCANNED_KEYS_MAX);
     }
@@ -122,14 +118,14 @@ public final class CommandScatter {
     }
 
     /** @throws LeaderRequiredException if the leader of this group has to decide */
-    private boolean scattersHere(CommandCall call, long shards) {
+    private boolean scattersHere(CommandCall call) {
         if (call.isRemoteCommand() || executor.access().isInTransaction()) {
             return false;
         }
         if (LeaderForwardingPolicy.forwards(node, executor.currentReply())) {
             throw new LeaderRequiredException();
         }
-        return client.isSupportedFor(shards);
+        return client.isAvailable();
     }
 
     /** Until the deadline, starts again if a shard migrates meanwhile, so that each is counted once. Thread-safe. */

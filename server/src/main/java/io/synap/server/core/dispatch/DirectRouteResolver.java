@@ -10,7 +10,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.value.JsonObjectReader;
@@ -41,7 +40,6 @@ public final class DirectRouteResolver {
     public boolean isEnabled() {
         return !node.groups().otherGroups().isEmpty()
                 && node.isNonLeaderMember()
-                && node.featureLevel().allows(FeatureLevel.DIRECT_ROUTES)
                 && LeaderForwardingPolicy.servesOwnClients(node)
                 && !accessControl.countsForwardedRequests();
     }

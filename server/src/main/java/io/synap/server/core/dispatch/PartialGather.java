@@ -31,7 +31,7 @@ public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingG
     private static final long WAIT_MILLIS_MAX = 5_000;
 
     /**
-     * Calls the leaders in parallel, and skips the groups that are known to be down or too old. Does not block.
+     * Calls the leaders in parallel, and skips the groups that are known to be down. Does not block.
      *
      * @param isFatal the errors of other groups that fail the future, as all errors of this node's group do
      */
@@ -45,7 +45,7 @@ public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingG
         int ownGroup = topology.ownGroup();
         Map<Integer, CompletableFuture<R>> calls = new TreeMap<>();
         for (int group : groups) {
-            if (group == ownGroup || isAvailable(topology, group, rpc.featureLevel())) {
+            if (group == ownGroup || isAvailable(topology, group)) {
                 Q body = request.apply(group);
                 CompletableFuture<R> call = client.start(
                         group,
@@ -73,11 +73,9 @@ public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingG
                 });
     }
 
-    /** Whether another group has a known leader and a feature level. */
-    public static boolean isAvailable(ShardGroupTopology topology, int group, int level) {
-        return topology.leader(group) != null
-                && topology.supportsLevel(group, level)
-                && !topology.recognition().isCopyFor(group);
+    /** Whether another group has a known leader, and recognizes this group. */
+    public static boolean isAvailable(ShardGroupTopology topology, int group) {
+        return topology.leader(group) != null && !topology.recognition().isCopyFor(group);
     }
 
     /** Adds {@code missing_groups} to the open object, unless there are none. */

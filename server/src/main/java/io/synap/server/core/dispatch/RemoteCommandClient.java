@@ -2,9 +2,7 @@ package io.synap.server.core.dispatch;
 
 import io.synap.client.wire.Frames;
 import io.synap.client.wire.Value;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
@@ -14,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.IntStream;
 
 /** Executes commands on the leaders of shard groups, including this node's own group. Thread-safe. */
 public final class RemoteCommandClient {
@@ -24,14 +21,9 @@ public final class RemoteCommandClient {
         this.topology = topology;
     }
 
-    /** Whether the owners of these shards can execute remote commands; bit i is shard i. */
-    public boolean isSupportedFor(long shards) {
-        return !topology.otherGroups().isEmpty()
-                && !topology.recognition().isCopy()
-                && IntStream.range(0, HashSlots.SHARDS)
-                        .filter(shard -> (shards & 1L << shard) != 0)
-                        .allMatch(
-                                shard -> topology.maySupportLevel(topology.owner(shard), FeatureLevel.REMOTE_COMMANDS));
+    /** Whether there are other groups, and this group is not an isolated copy. */
+    public boolean isAvailable() {
+        return !topology.otherGroups().isEmpty() && !topology.recognition().isCopy();
     }
 
     /** Executes a command in the group that serves a shard, and responds to the call with its result. */

@@ -180,9 +180,10 @@ final class RequestRouter {
     }
 
     private boolean forwardToShardOwner(PendingReply reply, ShardNotServedException notServed) {
-        // CLUSTER_REFUSED is final: a node started from a copy of a shard group has no group to forward to.
-        SynapException refusal =
-                notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
+        // These errors are final: a copy of a group has no group to forward to, and an outdated group gets no requests.
+        boolean isFinal =
+                notServed.code() == ErrorCode.CLUSTER_REFUSED || notServed.code() == ErrorCode.FEATURE_NOT_READY;
+        SynapException refusal = isFinal ? notServed : access.forwardingRefusal(notServed.shard());
         // The receiver can split some commands that span groups.
         if (refusal != null
                 && !(refusal.code() == ErrorCode.CROSS_SLOT && CommandScatter.SPLIT.contains(reply.commandName()))) {

@@ -3,7 +3,6 @@ package io.synap.server.core.dispatch;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -44,7 +43,7 @@ public final class ScriptCacheBroadcast {
             Predicate<ErrorCode> isFatal) {
         ShardGroupTopology topology = executor.access().groups();
         List<Integer> groups = new ArrayList<>(topology.otherGroups());
-        groups.removeIf(group -> !PartialGather.isAvailable(topology, group, FeatureLevel.REMOTE_COMMANDS));
+        groups.removeIf(group -> !PartialGather.isAvailable(topology, group));
         if (groups.isEmpty() || call.isRemoteCommand() || executor.access().isInTransaction()) {
             return false;
         }

@@ -1,6 +1,5 @@
 package io.synap.server.core.rpc;
 
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -12,9 +11,7 @@ import java.util.function.Supplier;
  * @param number counts from 1
  */
 public record RpcAttempt(long requestId, int number) {
-    /** Encodes the attempt as a trailing field, which earlier versions omit. */
-    public static final RpcCodec<Optional<RpcAttempt>> TRAILER =
-            RpcCodec.fields(RpcAttempt.class, RpcCodec.INT64, RpcCodec.INT32).optional();
+    public static final RpcCodec<RpcAttempt> CODEC = RpcCodec.fields(RpcAttempt.class, RpcCodec.INT64, RpcCodec.INT32);
 
     /** Starts a request, and returns a thread-safe supplier of its attempts. */
     public static Supplier<RpcAttempt> newRequest() {

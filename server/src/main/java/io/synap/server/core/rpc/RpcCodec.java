@@ -19,7 +19,7 @@ import java.util.function.Function;
  * The binary encoding of one type in the RPCs between shard groups. Immutable.
  *
  * <p>The encoding is positional and big-endian, without field tags. Readers ignore bytes after the last field that they
- * know. A message can therefore only gain trailing fields, which are declared with {@link #orElse} or {@link #optional}.
+ * know. A message can therefore only gain trailing fields, which are declared with {@link #optional}.
  */
 public final class RpcCodec<T> {
     /** Writes one value. */
@@ -129,11 +129,6 @@ public final class RpcCodec<T> {
             }
             return Collections.unmodifiableList(elements);
         });
-    }
-
-    /** Declares a trailing field that older versions omit. It is always written. */
-    public RpcCodec<T> orElse(T absent) {
-        return of(encoder, in -> in.available() > 0 ? read(in) : absent);
     }
 
     /** Declares a trailing field that is written only if it is present. */

@@ -1,5 +1,6 @@
 package io.synap.server.core.rpc;
 
+import io.synap.server.core.node.FeatureLevel;
 import java.util.function.Function;
 
 /**
@@ -12,8 +13,8 @@ import java.util.function.Function;
  * @param <R> the response
  * @param name identifies the RPC on the wire and in metrics
  * @param responseCodec returns the codec of the response to a request
- * @param featureLevel the level from which the receiving group supports the RPC; callers check it before they send, or
- *     the handler does before it changes anything
+ * @param featureLevel the level from which the receiving group supports the RPC; above {@link #LEVEL_MIN}, callers
+ *     check it before they send, or the handler does before it changes anything
  * @param hasErrorCode whether the response starts with an error code, through which the handler's {@code SynapException}
  *     reaches the caller; otherwise the caller gets an {@code IOException}
  */
@@ -26,8 +27,8 @@ public record ShardGroupRpc<Q, R>(
         int featureLevel,
         Admission admission,
         boolean hasErrorCode) {
-    /** The feature level of an RPC that is sent to any group. A version without the RPC refuses it. */
-    private static final int ANY_LEVEL = 0;
+    /** The lowest feature level with which this release communicates. It equals {@code FeatureLevel.MIN}. */
+    public static final int LEVEL_MIN = 9;
 
     /** What an RPC can change. It decides what a failed attempt means for the client's request. */
     public enum Effect {
@@ -84,11 +85,12 @@ public record ShardGroupRpc<Q, R>(
                 idempotence,
                 request,
                 response,
-                ANY_LEVEL,
+                LEVEL_MIN,
                 Admission.CLUSTER_GROUPS,
                 /* hasErrorCode= */ true);
     }
 
+    /** Declares an RPC that a level above {@link #LEVEL_MIN} introduces. */
     public ShardGroupRpc<Q, R> sinceLevel(int level) {
         return new ShardGroupRpc<>(
                 name, effect, idempotence, requestCodec, responseCodec, level, admission, hasErrorCode);

@@ -1,6 +1,5 @@
 package io.synap.server.core.topology;
 
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.LeaderTracker.Server;
 
 /**
@@ -67,7 +66,7 @@ public final class DirectRoute {
             case AT_OWN_LEADER -> false;
             case NONE -> {
                 Server leader = topology.leader(owner);
-                yield leader != null && acceptsRequests(leader) && (!hasOwnLeader || prefers(leader));
+                yield leader != null && leader.ports().http() != 0 && (!hasOwnLeader || prefers(leader));
             }
         };
         return isDirect ? owner : ShardGroupTopology.OWN;
@@ -76,11 +75,6 @@ public final class DirectRoute {
     /** Whether an attempt that follows no other request would go to the owner. */
     public boolean leadsToOwner() {
         return nextGroup(/* hasOwnLeader= */ true, Earlier.NONE) != ShardGroupTopology.OWN;
-    }
-
-    /** Only a leader with member sessions can fence the request after this follower has abandoned it. */
-    private boolean acceptsRequests(Server owner) {
-        return owner.ports().http() != 0 && topology.supportsLevel(owner.group(), FeatureLevel.MEMBER_SESSIONS);
     }
 
     private boolean prefers(Server owner) {

@@ -136,10 +136,7 @@ public final class MemberLinks {
         }
     }
 
-    /**
-     * Whether this node uses a member link to serve its own clients, even during a failover. This requires an HTTP port
-     * and a cluster feature level that supports member links.
-     */
+    /** Whether this node uses a member link to serve its own clients, even during a failover. It needs an HTTP port. */
     public boolean isEnabled() {
         Client currentClient = client;
         return currentClient != null && currentClient.isEnabled();

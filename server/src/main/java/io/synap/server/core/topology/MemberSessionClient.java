@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
 public final class MemberSessionClient {
     /** Sends heartbeats to one of the leader's client ports. */
     public interface Transport {
-        /** Completes with the epoch, or with {@link #NO_EPOCH}; fails after a timeout. It does not block. */
+        /** Completes with the epoch, or {@link #NO_EPOCH} for none; fails after a timeout. It does not block. */
         CompletableFuture<Long> send(Server leader, SessionHeartbeat heartbeat);
     }
 
     /** The permission to forward one connection or one HTTP request. Thread-safe. */
     public static final class Ticket {
-        /** The placeholder for a leader whose version does not support sessions. */
+        /** The placeholder before a ticket is issued. */
         public static final Ticket NONE = new Ticket(null, NO_EPOCH, 0);
 
         private final @Nullable Session session;
@@ -82,10 +82,7 @@ public final class MemberSessionClient {
         }
     }
 
-    /**
-     * The epoch of a session that is not open yet, and the response of a leader whose version does not support
-     * sessions.
-     */
+    /** The epoch of a session that is not open yet. */
     public static final long NO_EPOCH = 0;
 
     /** This many revocations fit into the smallest {@code http.header_bytes_max}. */
@@ -154,27 +151,19 @@ public final class MemberSessionClient {
      * this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
-     * @param supportGuaranteed whether the cluster's feature level guarantees that the leader supports sessions. If false,
-     *     and the leader has never assigned an epoch, a failure yields {@link Ticket#NONE}
      */
-    public synchronized CompletableFuture<Ticket> requestTicket(
-            Server leader, int ownGroup, boolean supportGuaranteed) {
+    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup) {
         Session session = getOrCreateSession(leader, ownGroup);
-        // If sessions are guaranteed, disregard an earlier response that the leader does not support them.
-        session.unsupported &= !supportGuaranteed;
-        if (session.unsupported) {
-            return CompletableFuture.completedFuture(Ticket.NONE);
-        }
         if (session.canIssueTicket()) {
             return CompletableFuture.completedFuture(session.issueTicket());
         }
-        if (session.isBackingOff() && (supportGuaranteed || session.epoch != NO_EPOCH)) {
+        if (session.isBackingOff()) {
             return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
         }
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
         session.sendHeartbeatIfDue();
-        return supportGuaranteed || session.epoch != NO_EPOCH ? ticket : ticket.exceptionally(_ -> Ticket.NONE);
+        return ticket;
     }
 
     /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
@@ -257,9 +246,6 @@ public final class MemberSessionClient {
         boolean heartbeatInFlight;
         boolean lastHeartbeatFailed;
 
-        /** Whether the leader has responded that its version has no sessions. */
-        boolean unsupported;
-
         Session(Server leader) {
             this.leader = leader;
         }
@@ -337,7 +323,7 @@ public final class MemberSessionClient {
             boolean isDue = !waiters.isEmpty()
                     || (hasUnconfirmedChanges() && !lastHeartbeatFailed)
                     || now - sentNanos >= HEARTBEAT_NANOS;
-            if (!isDue || heartbeatInFlight || unsupported) {
+            if (!isDue || heartbeatInFlight) {
                 return;
             }
             List<Long> batch =
@@ -356,7 +342,6 @@ public final class MemberSessionClient {
                         onHeartbeatConfirmed(heartbeat, response, coveredWaiters);
                     } else {
                         LOG.debug("{} has not confirmed the member session", leader.name(), failure);
-                        unsupported = failure == null && epoch == NO_EPOCH;
                         onHeartbeatFailed();
                     }
                 }

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import java.util.List;
 import java.util.Map;
@@ -55,12 +56,6 @@ public final class ShardGroupTopology {
      * A pseudo shard number for a request that must run on the leader of this node's group, whichever shards it uses.
      */
     public static final int LEADER = -1;
-
-    /**
-     * The feature level (the version of the cluster's RPCs and data formats) assumed for a group that has reported
-     * none. Server versions that do not report a level support at most this one.
-     */
-    public static final int UNREPORTED_LEVEL = 3;
 
     private final StorageEngine engine;
     private final IntSupplier ownLevel;
@@ -166,9 +161,12 @@ public final class ShardGroupTopology {
         unlistedGroup = group;
     }
 
-    /** Returns the last reported feature level of a group, which may be this node's group. */
+    /**
+     * Returns the last reported feature level of a group, which may be this node's group. A group that has not responded
+     * since this node started counts as the lowest supported level.
+     */
     public int featureLevel(int group) {
-        return group == ownGroup ? ownLevel.getAsInt() : reportedLevels.getOrDefault(group, UNREPORTED_LEVEL);
+        return group == ownGroup ? ownLevel.getAsInt() : reportedLevels.getOrDefault(group, ShardGroupRpc.LEVEL_MIN);
     }
 
     /** Sets the level that another group has reported. */
@@ -178,17 +176,23 @@ public final class ShardGroupTopology {
         }
     }
 
-    /** Whether a group is known to understand the RPCs and the data of a feature level. */
+    /** Whether a group understands the RPCs and the data of a feature level. */
     public boolean supportsLevel(int group, int level) {
         return featureLevel(group) >= level;
     }
 
-    /** Like {@link #supportsLevel}, but also true for a group that has not responded since this node started. */
-    public boolean maySupportLevel(int group, int level) {
-        return supportsLevel(group, level) || (group != ownGroup && !reportedLevels.containsKey(group));
+    /** Whether a group has reported a level below the lowest supported one. This node then only polls it. */
+    public boolean isOutdated(int group) {
+        return !supportsLevel(group, ShardGroupRpc.LEVEL_MIN);
     }
 
-    /** Whether all other groups are known to understand a feature level. */
+    /** Returns the error text for a group that {@link #isOutdated}. */
+    public String describeOutdated(int group) {
+        return "group " + group + " has feature level " + featureLevel(group) + ", but this version needs level "
+                + ShardGroupRpc.LEVEL_MIN + "; upgrade all members of that group to 1.2 or later, and start them";
+    }
+
+    /** Whether all other groups understand a feature level. */
     public boolean otherGroupsSupportLevel(int level) {
         return otherGroupNumbers.stream().allMatch(group -> supportsLevel(group, level));
     }
@@ -445,6 +449,9 @@ public final class ShardGroupTopology {
      */
     private SynapException movedError(int shard, int owner, int slot) {
         Server leader = leaders.get(owner);
+        if (leader == null && isOutdated(owner)) {
+            return new ShardNotServedException(shard, ErrorCode.FEATURE_NOT_READY, describeOutdated(owner));
+        }
         if (leader == null) {
             return new ShardNotServedException(
                     shard,

@@ -12,8 +12,6 @@ import io.synap.replication.log.OperationLog;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.topology.ScatterGather;
-import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -65,7 +63,6 @@ public final class ChangeFeed implements AutoCloseable {
     private final AtomicInteger clusterReaderCount = new AtomicInteger();
     private final LongAdder sentChangeCounter = new LongAdder();
     private final LongAdder gapCounter = new LongAdder();
-    private final ClusterFeedSupportProbe supportProbe = new ClusterFeedSupportProbe();
 
     private volatile long pendingBytesMax;
     private volatile @Nullable ShardGroupRpcClient rpcClient;
@@ -149,34 +146,21 @@ public final class ChangeFeed implements AutoCloseable {
         client.registerHandler(
                 ChangeFeedRpcs.READ, new ChangeFeedRpcHandler(this, client, limits.catchUpsMax())::handle);
         rpcClient = client;
-        boolean isSpare = node.groups().scatterGather().equals(ScatterGather.NONE);
-        if (isSpare) {
-            var _ = client.tryRunInBackground(() -> supportProbe.run(client));
-        }
     }
 
     ShardGroupRpcClient rpcClient() {
         return Objects.requireNonNull(rpcClient);
     }
 
-    /** Whether this node is a member or a spare of a cluster that has had several shard groups. */
-    boolean isSharded() {
+    /**
+     * Whether readers can use the logs of all groups: this node is a member or a spare of a cluster that has had several
+     * shard groups, and its group is not an isolated copy. Otherwise they get only the changes of this group.
+     */
+    boolean coversCluster() {
         ShardGroupRpcClient client = rpcClient;
         return client != null
                 && !client.groupNumbers().isEmpty()
                 && !node.groups().recognition().isCopy();
-    }
-
-    /** Whether readers can use the logs of all groups. Otherwise they get only the changes of this group. */
-    boolean coversCluster() {
-        ShardGroupTopology topology = node.groups();
-        int level = ChangeFeedRpcs.READ.featureLevel();
-        // A group that has never responded counts as upgraded, so that its outage is an error and not a silent gap.
-        return isSharded()
-                && node.featureLevel().allows(level)
-                && !supportProbe.isRefused()
-                && topology.otherGroups().stream()
-                        .allMatch(group -> topology.maySupportLevel(group, level) || topology.shardsOf(group) == 0);
     }
 
     /** Whether this group has served these shards ever since a position; bit i is shard i. */

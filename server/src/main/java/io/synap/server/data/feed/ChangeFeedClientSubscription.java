@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ChangeFeedClientSubscription implements SubscriptionHandle {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedClientSubscription.class);
-    private static final long UPGRADE_CHECK_SECONDS = 1;
+    private static final long COVERAGE_CHECK_SECONDS = 1;
 
     /** A change or a gap. */
     private sealed interface Item {
@@ -63,7 +63,7 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle {
     private boolean recovered;
     private Source source;
     private ShardMoveNotifier.@Nullable Watch watch;
-    private @Nullable Future<?> upgradeCheck;
+    private @Nullable Future<?> coverageCheck;
 
     /** A failure while the confirmation is on its way. Clients ignore an end that precedes it. */
     private @Nullable SynapException earlyFailure;
@@ -146,8 +146,8 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle {
         if (watch != null) {
             watch.cancel();
         }
-        if (upgradeCheck != null) {
-            upgradeCheck.cancel(false);
+        if (coverageCheck != null) {
+            coverageCheck.cancel(false);
         }
         buffered.clear();
         events.onUnsubscribe();
@@ -204,15 +204,15 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle {
         }
     }
 
-    /** Makes a client that receives only this group's changes resubscribe, once the feed covers the cluster. */
-    private void endAfterUpgrade(int missingShard) {
+    /** Makes the client of an isolated copy resubscribe, once the other groups recognize that copy. */
+    private void endOnceClusterIsCovered(int missingShard) {
         Runnable check = () -> {
             if (feed.coversCluster()) {
                 end(ShardNotServedException.moving(missingShard));
             }
         };
-        upgradeCheck = sink.loop()
-                .scheduleWithFixedDelay(check, UPGRADE_CHECK_SECONDS, UPGRADE_CHECK_SECONDS, TimeUnit.SECONDS);
+        coverageCheck = sink.loop()
+                .scheduleWithFixedDelay(check, COVERAGE_CHECK_SECONDS, COVERAGE_CHECK_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Receives the changes of this node's log. */
@@ -233,8 +233,8 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle {
             if (subscription == null) {
                 subscription = feed.subscribe(from, filter.untilMigrationOf(localShards), this);
             }
-            if (localShards != shards && upgradeCheck == null) {
-                endAfterUpgrade(Long.numberOfTrailingZeros(shards & ~localShards));
+            if (localShards != shards && coverageCheck == null) {
+                endOnceClusterIsCovered(Long.numberOfTrailingZeros(shards & ~localShards));
             }
         }
 

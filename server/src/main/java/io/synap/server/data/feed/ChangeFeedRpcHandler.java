@@ -9,7 +9,6 @@ import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
 import io.synap.replication.log.WalTrimmedException;
 import io.synap.replication.scheduler.Deadline;
-import io.synap.server.cluster.sharding.RpcRefusedException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -55,11 +54,6 @@ final class ChangeFeedRpcHandler {
     }
 
     ReadResponse handle(ReadRequest request) throws IOException, InterruptedException {
-        int level = ChangeFeedRpcs.READ.featureLevel();
-        if (!node.featureLevel().allows(level) && node.groups().servedShards() != 0) {
-            // The next leader may have an earlier version, which could not continue the caller's cursors.
-            throw new RpcRefusedException("the change feed across groups needs feature level " + level);
-        }
         ShardSequenceVector oldest = feed.oldestPosition().sequences();
         ChangeFeedPosition committed = feed.latestPosition();
         List<ShardLogState> states = new ArrayList<>();

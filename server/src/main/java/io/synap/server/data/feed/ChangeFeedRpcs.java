@@ -10,7 +10,6 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
@@ -129,8 +128,7 @@ final class ChangeFeedRpcs {
                             BOOLEAN.list(),
                             fields(ShardLogState.class, PLACEMENT, INT64, INT64, INT64, INT64)
                                     .list(),
-                            fields(Batch.class, INT64, CHANGE_SET.list(), POSITION, BOOLEAN)))
-            .sinceLevel(FeatureLevel.CLUSTER_FEED);
+                            fields(Batch.class, INT64, CHANGE_SET.list(), POSITION, BOOLEAN)));
 
     private ChangeFeedRpcs() {}
 

@@ -35,7 +35,7 @@ sealed interface ChangeFeedStart {
         if (local != null) {
             return new Local(local, /* recovered= */ true);
         }
-        return feed.isSharded() ? new Cluster(position) : new Local(feed.oldestPosition(), /* recovered= */ false);
+        return feed.coversCluster() ? new Cluster(position) : new Local(feed.oldestPosition(), /* recovered= */ false);
     }
 
     private static ChangeFeedStart choose(ChangeFeed feed, ChangeFeedPosition local, ClusterFeedPosition inCluster) {

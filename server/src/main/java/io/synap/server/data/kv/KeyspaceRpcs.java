@@ -18,18 +18,16 @@ import io.synap.server.core.rpc.ShardGroupRpc.Effect;
 import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** The RPCs of {@link KeyspaceScatterGather}. Stateless. */
 final class KeyspaceRpcs {
     /** The time, on a group's own clock, from which it refuses a flush. */
     record FlushDeadline(int group, long timeMillis) {}
 
-    /** A flush starts with a count, so the response also has a deadline. Earlier versions omit it. */
-    record KeyCountResponse(long count, Optional<FlushDeadline> flushDeadline) {}
+    /** A flush starts with a count, so the response also has a deadline. */
+    record KeyCountResponse(long count, FlushDeadline flushDeadline) {}
 
-    /** Earlier versions send no deadlines, or neither field. */
-    record FlushKeysRequest(Optional<RpcAttempt> attempt, List<FlushDeadline> deadlines) {}
+    record FlushKeysRequest(RpcAttempt attempt, List<FlushDeadline> deadlines) {}
 
     /**
      * A group's candidate for a random key.
@@ -73,14 +71,14 @@ final class KeyspaceRpcs {
             Effect.NONE,
             Idempotence.IDEMPOTENT,
             NO_BODY,
-            fields(KeyCountResponse.class, INT64, DEADLINE.optional()));
+            fields(KeyCountResponse.class, INT64, DEADLINE));
 
     /** Returns the number of deleted keys. */
     static final ScatterRpc<FlushKeysRequest, Long> FLUSH = ScatterRpc.of(
             "flush keys",
             Effect.WRITE,
             Idempotence.DEDUPLICATED,
-            fields(FlushKeysRequest.class, RpcAttempt.TRAILER, DEADLINE.untilEnd()),
+            fields(FlushKeysRequest.class, RpcAttempt.CODEC, DEADLINE.untilEnd()),
             INT64);
 
     /** The request is a random seed. */

@@ -69,8 +69,7 @@ public final class KeyspaceScatterGather {
         rpcClient.registerShardHandler(KeyspaceRpcs.COUNT, (accessor, shards, _) -> {
             long count = countLocalKeys(accessor, shards);
             long deadlineMillis = rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX;
-            return new KeyCountResponse(
-                    count, Optional.of(new FlushDeadline(accessor.groups().ownGroup(), deadlineMillis)));
+            return new KeyCountResponse(count, new FlushDeadline(accessor.groups().ownGroup(), deadlineMillis));
         });
         RpcAttempts flushAttempts = new RpcAttempts(rpcClient.node(), "flush");
         rpcClient.registerShardHandler(KeyspaceRpcs.FLUSH, (accessor, _, request) -> {
@@ -95,21 +94,17 @@ public final class KeyspaceScatterGather {
     /**
      * Refuses a delayed flush RPC, which could delete keys written after the client was told that it failed. The
      * request lists each group's deadline, and a group checks only its own, so clocks need not agree. A list without
-     * this group's deadline is refused too. An empty list comes from an older server version, and is accepted.
+     * this group's deadline is refused too.
      */
     private static void ensureBeforeDeadline(DataNode node, List<FlushDeadline> deadlines) {
-        boolean lacksOwnDeadline = !deadlines.isEmpty();
-        for (FlushDeadline deadline : deadlines) {
-            int group = deadline.group();
-            if (group == node.groups().ownGroup() && node.time().now() >= deadline.timeMillis()) {
-                throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
-            }
-            lacksOwnDeadline &= group != node.groups().ownGroup();
-        }
-        if (lacksOwnDeadline) {
-            throw new SynapException(
-                    ErrorCode.LEADER_LOST,
-                    "it may have reached group " + node.groups().ownGroup() + " too late");
+        int group = node.groups().ownGroup();
+        FlushDeadline own = deadlines.stream()
+                .filter(deadline -> deadline.group() == group)
+                .min(Comparator.comparingLong(FlushDeadline::timeMillis))
+                .orElseThrow(() ->
+                        new SynapException(ErrorCode.LEADER_LOST, "it may have reached group " + group + " too late"));
+        if (node.time().now() >= own.timeMillis()) {
+            throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
         }
     }
 
@@ -140,14 +135,13 @@ public final class KeyspaceScatterGather {
 
     /**
      * Deletes all keys in all groups, and returns their number. First each group supplies a deadline, after which it
-     * refuses the flush. Then the flush is sent, and is retried until after those deadlines. Older server versions
-     * supply no deadline.
+     * refuses the flush. Then the flush is sent, and is retried until after those deadlines.
      */
     static CompletionStage<Long> flushAllGroups(ShardAccessor accessor) {
         RequestEffects effects = accessor.effects();
         return accessor.groups().scatterGather().start(effects, groupQuery -> {
             List<FlushDeadline> deadlines = groupQuery.query(KeyspaceRpcs.COUNT, -1L, NoBody.INSTANCE).stream()
-                    .flatMap(response -> response.flushDeadline().stream())
+                    .map(KeyCountResponse::flushDeadline)
                     .toList();
             Supplier<RpcAttempt> attempts = RpcAttempt.newRequest();
             try {
@@ -155,10 +149,7 @@ public final class KeyspaceScatterGather {
                 // be applied after the client has received the error.
                 List<Long> counts = accessor.groups()
                         .scatterGather()
-                        .gather(
-                                KeyspaceRpcs.FLUSH,
-                                -1L,
-                                () -> new FlushKeysRequest(Optional.of(attempts.get()), deadlines));
+                        .gather(KeyspaceRpcs.FLUSH, -1L, () -> new FlushKeysRequest(attempts.get(), deadlines));
                 return counts.stream().mapToLong(Long::longValue).sum();
             } catch (SynapException e) {
                 throw effects.errorOfStep(e, "the flush may be partial, and may still take effect");

@@ -8,7 +8,6 @@ import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -41,7 +40,7 @@ final class PubSubRpcs {
      * The response to a batch.
      *
      * @param requestedGrants the indexes of the messages for which each queue group requests a grant; none after the delivery
-     * @param receivers the number of receivers of each message, if this request has delivered them. Earlier versions omit it
+     * @param receivers the number of receivers of each message, if this request has delivered them
      */
     record BatchResponse(Map<String, BitSet> requestedGrants, List<Integer> receivers) {}
 
@@ -111,8 +110,7 @@ final class PubSubRpcs {
                             INT64,
                             INT32,
                             INT32,
-                            RpcCodec.mapOf(PATTERN, INT32)))
-            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+                            RpcCodec.mapOf(PATTERN, INT32)));
 
     private PubSubRpcs() {}
 

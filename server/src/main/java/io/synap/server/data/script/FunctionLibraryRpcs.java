@@ -8,7 +8,6 @@ import static io.synap.server.core.rpc.RpcCodec.SHORT_STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.oplog.Bytes;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Effect;
@@ -28,8 +27,7 @@ final class FunctionLibraryRpcs {
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(ReadLibrariesRequest.class, INT32, INT64, SHORT_STRING),
-                    BYTES.withPresenceFlag())
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    BYTES.withPresenceFlag());
 
     /** A compare-and-set of all libraries in group 1. */
     static final ShardGroupRpc<ReplaceLibrariesRequest, NoBody> REPLACE = ShardGroupRpc.of(
@@ -37,18 +35,15 @@ final class FunctionLibraryRpcs {
                     Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(ReplaceLibrariesRequest.class, SHORT_STRING, BYTES),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    NO_BODY);
 
     /** Returns the next stamp of the group with this number. */
     static final ShardGroupRpc<Integer, Long> STAMP = ShardGroupRpc.of(
-                    "stamp libraries", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, INT64)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    "stamp libraries", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, INT64);
 
     /** Makes a group pull the libraries from group 1. */
     static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull function libraries", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_STATE);
+                    "pull function libraries", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private FunctionLibraryRpcs() {}
 }

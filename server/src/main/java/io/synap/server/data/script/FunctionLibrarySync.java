@@ -76,7 +76,7 @@ final class FunctionLibrarySync {
     }
 
     boolean isActive() {
-        return sync.isEnabled() && !node.groups().otherGroups().isEmpty();
+        return !node.groups().otherGroups().isEmpty();
     }
 
     /** Completes when the change is committed, and each reachable group has it. */
@@ -201,8 +201,6 @@ final class FunctionLibrarySync {
 
     /** Runs in group 1. Responds with the libraries only if their digest differs from the caller's. */
     private Optional<Bytes> handleRead(ReadLibrariesRequest request) throws IOException, InterruptedException {
-        // Require the cluster feature level that supports state shared between groups.
-        node.featureLevel().use(FunctionLibraryRpcs.READ.featureLevel(), /* isMember= */ true);
         if (lastStampOf(request.group()) < request.stamp()) {
             // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
             sync.rpc().awaitCommitted();

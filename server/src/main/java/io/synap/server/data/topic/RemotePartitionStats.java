@@ -3,7 +3,6 @@ package io.synap.server.data.topic;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.topology.ScatterGather;
@@ -36,15 +35,11 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     static CompletableFuture<RemotePartitionStats> request(ShardGroupTopology groups, List<Bytes> rooms) {
         Map<Integer, List<Bytes>> byGroup =
                 rooms.stream().collect(Collectors.groupingBy(room -> groups.owner(HashSlots.shardOf(room.toArray()))));
-        boolean withHistory = groups.otherGroupsSupportLevel(FeatureLevel.HISTORY);
         CompletableFuture<RemotePartitionStats> combined = CompletableFuture.completedFuture(NONE);
         for (Map.Entry<Integer, List<Bytes>> entry : byGroup.entrySet()) {
             combined = combined.thenCombine(
                     groups.scatterGather()
-                            .start(
-                                    entry.getKey(),
-                                    RequestEffects.NONE,
-                                    shards -> fetch(shards, entry.getValue(), withHistory)),
+                            .start(entry.getKey(), RequestEffects.NONE, shards -> fetch(shards, entry.getValue())),
                     RemotePartitionStats::merge);
         }
         return combined;
@@ -79,19 +74,14 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         return byRoom.getOrDefault(room, Optional.empty()).orElse(null);
     }
 
-    /**
-     * Fetches the statistics with a blocking RPC.
-     *
-     * @param withHistory whether to request {@code memoryBytes} and {@code sealedBytes} too, which shard groups of
-     *     an older release do not support
-     */
-    private static RemotePartitionStats fetch(ScatterGather.Shards groups, List<Bytes> rooms, boolean withHistory)
+    /** Fetches the statistics with a blocking RPC. */
+    private static RemotePartitionStats fetch(ScatterGather.Shards groups, List<Bytes> rooms)
             throws IOException, InterruptedException {
         long shards = 0;
         for (Bytes room : rooms) {
             shards |= 1L << HashSlots.shardOf(room.toArray());
         }
-        PartitionStatsRequest request = new PartitionStatsRequest(rooms, withHistory);
+        PartitionStatsRequest request = new PartitionStatsRequest(rooms, /* withHistory= */ true);
         Map<Bytes, Optional<PartitionStats>> byRoom = new HashMap<>();
         for (List<PartitionStatsEntry> entries : groups.query(TopicRpcs.PARTITION_STATS, shards, request)) {
             entries.forEach(entry -> byRoom.put(rooms.get(entry.index()), entry.stats()));

@@ -6,11 +6,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.StreamOperation.Settings;
-import io.synap.server.cluster.sharding.ColocationRules;
 import io.synap.server.cluster.sharding.MigrationRpcs;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
 import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.RequestEffects;
@@ -61,15 +59,10 @@ public final class SharedTopicClient {
         if (!isShared(topic) && !needsSharing(SharedTopic.shards(topic, partitions))) {
             return false;
         }
-        if (settings.memoryBytes() != null && !groups.otherGroupsSupportLevel(FeatureLevel.HISTORY)) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "memory_bytes of a topic needs feature level " + FeatureLevel.HISTORY + " in all shard groups");
-        }
         long id = random.nextLong();
         // The creation time is 0 until the topic has been created.
         SharedTopic requested = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
-        throw suspend(TopicRpcs.CREATE, (attempt, _) -> new CreateTopicRequest(requested, Optional.of(attempt)));
+        throw suspend(TopicRpcs.CREATE, (attempt, _) -> new CreateTopicRequest(requested, attempt));
     }
 
     /**
@@ -88,20 +81,10 @@ public final class SharedTopicClient {
         if (!isShared(topic.name()) && !canSpread) {
             return false;
         }
-        if (!groups.supportsLevel(ShardGroupTopology.FIRST, FeatureLevel.TOPIC_CHANGES)) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "altering this topic needs feature level " + FeatureLevel.TOPIC_CHANGES
-                            + " in all shard groups; upgrade and start them");
-        }
         throw suspend(
                 TopicRpcs.ALTER,
                 (attempt, _) -> new AlterTopicRequest(
-                        topic.name(),
-                        topic.createdMillis(),
-                        alteration.partitions(),
-                        alteration.changes(),
-                        Optional.of(attempt)));
+                        topic.name(), topic.createdMillis(), alteration.partitions(), alteration.changes(), attempt));
     }
 
     /** Creates the deduplicator of this event loop. */
@@ -120,7 +103,7 @@ public final class SharedTopicClient {
         }
         throw suspend(
                 TopicRpcs.DELETE,
-                (attempt, isRetry) -> new DeleteTopicRequest(topic, shared.id(), isRetry, Optional.of(attempt)));
+                (attempt, isRetry) -> new DeleteTopicRequest(topic, shared.id(), isRetry, attempt));
     }
 
     /**
@@ -144,7 +127,6 @@ public final class SharedTopicClient {
         }
         if (groups.owner(HashSlots.shardOf(consumerGroup.toArray()))
                 != groups.owner(HashSlots.shardOf(topic.toArray()))) {
-            ensureFeatureLevel();
             ScatterGather scatterGather = groups.scatterGather();
             // Sharing a topic changes nothing that the client can observe.
             // Target group 0 means that no particular shard group needs an additional update of its copies.
@@ -190,20 +172,7 @@ public final class SharedTopicClient {
      * migration would separate its parts.
      */
     private boolean needsSharing(long shards) {
-        if (groups.otherGroups().isEmpty() || groups.isInOneGroup(shards)) {
-            return false;
-        }
-        ensureFeatureLevel();
-        return true;
-    }
-
-    private void ensureFeatureLevel() {
-        if (!ColocationRules.canShareTopics(groups)) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "the topic would use several shard groups, which needs feature level " + FeatureLevel.SHARED_TOPICS
-                            + " in all of them; upgrade and start them, or give the names the same {hash tag}");
-        }
+        return !groups.otherGroups().isEmpty() && !groups.isInOneGroup(shards);
     }
 
     private <Q> RuntimeException suspend(ShardGroupRpc<Q, NoBody> rpc, CoordinatorCall.Request<Q> request) {

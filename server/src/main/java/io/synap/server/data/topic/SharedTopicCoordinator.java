@@ -7,13 +7,11 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.IdempotencyLimits;
 import io.synap.protocol.oplog.SystemRecordOperation;
 import io.synap.replication.scheduler.Deadline;
-import io.synap.server.cluster.sharding.ColocationRules;
 import io.synap.server.cluster.sharding.MigrationRpcs;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShareTopicsRequest;
 import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
@@ -25,8 +23,6 @@ import io.synap.server.core.topology.SharedTopic.State;
 import io.synap.server.core.topology.SharedTopicTable;
 import io.synap.server.data.topic.SharedTopicCopyStore.Copies;
 import io.synap.server.data.topic.TopicRpcs.AlterTopicRequest;
-import io.synap.server.data.topic.TopicRpcs.CreateTopicRequest;
-import io.synap.server.data.topic.TopicRpcs.DeleteTopicRequest;
 import io.synap.server.data.topic.TopicRpcs.TopicCopiesResponse;
 import io.synap.server.data.topic.TopicRpcs.UpdateCopiesRequest;
 import java.io.IOException;
@@ -144,12 +140,14 @@ public final class SharedTopicCoordinator {
         TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
         RemotePartitionStats.registerRpcHandlers(rpcClient);
         rpcClient.registerShardHandler(TopicRpcs.FIND_PUBLISH, TopicPublishDeduplicator::searchShards);
-        coordinator.registerHandler(TopicRpcs.ALTER, AlterTopicRequest::attempt, coordinator::alter);
+        coordinator.registerHandler(TopicRpcs.ALTER, request -> Optional.of(request.attempt()), coordinator::alter);
         coordinator.registerHandler(
-                TopicRpcs.CREATE, CreateTopicRequest::attempt, request -> coordinator.create(request.topic()));
+                TopicRpcs.CREATE,
+                request -> Optional.of(request.attempt()),
+                request -> coordinator.create(request.topic()));
         coordinator.registerHandler(
                 TopicRpcs.DELETE,
-                DeleteTopicRequest::attempt,
+                request -> Optional.of(request.attempt()),
                 request -> coordinator.delete(request.name(), request.id(), request.isRetry()));
         coordinator.registerHandler(
                 MigrationRpcs.SHARE_TOPICS,
@@ -159,7 +157,7 @@ public final class SharedTopicCoordinator {
         // copies.
         coordinator.topology.addChangeListener(coordinator::invalidateCopiesAndRequestRepair);
         coordinator.node.onRoleChange(coordinator::invalidateCopiesAndRequestRepair);
-        // The topic copies and the feature level are stored as system records.
+        // The topic copies are stored as system records.
         coordinator.node.records().onChange(_ -> coordinator.wakeUp.release());
         var _ = rpcClient.tryRunInBackground(coordinator::runBackgroundLoop);
     }
@@ -182,7 +180,8 @@ public final class SharedTopicCoordinator {
                 throw new SynapException(ErrorCode.NO_LEADER, "another change of a topic waits for a shard group");
             }
             try {
-                if (attempts.isSuperseded(attempt.apply(request))) {
+                Optional<RpcAttempt> numbered = attempt.apply(request);
+                if (numbered.isPresent() && attempts.isSuperseded(numbered.get())) {
                     throw new IOException("this attempt was superseded by a later attempt of the same change");
                 }
                 change.apply(request);
@@ -200,9 +199,8 @@ public final class SharedTopicCoordinator {
     private void runBackgroundLoop() throws InterruptedException {
         while (true) {
             wakeUp.drainPermits();
-            boolean isCoordinator = node.role() == ReplicationRole.PRIMARY
-                    && topology.ownGroup() == ShardGroupTopology.FIRST
-                    && (store.isUsed() || ColocationRules.canShareTopics(topology));
+            boolean isCoordinator =
+                    node.role() == ReplicationRole.PRIMARY && topology.ownGroup() == ShardGroupTopology.FIRST;
             if (isCoordinator && !tryCompleteChangesAndRepair()) {
                 var _ = wakeUp.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } else if (isCoordinator && !retryWindows.isEmpty()) {
@@ -278,8 +276,6 @@ public final class SharedTopicCoordinator {
         if (current == null || current.createdMillis() != request.createdMillis()) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
-        node.featureLevel().use(FeatureLevel.TOPIC_CHANGES, /* isMember= */ true);
-        topology.otherGroups().forEach(group -> requireLevel(group, FeatureLevel.TOPIC_CHANGES));
         TopicAlteration alteration = new TopicAlteration(request.partitions(), request.changes());
         SharedTopic pending = current.altering(
                 alteration.partitionsAfter(current.partitions()),
@@ -383,8 +379,6 @@ public final class SharedTopicCoordinator {
 
     /** Commits the pending states in group 1, and then completes the changes. */
     private void commitAndComplete(List<SharedTopic> changes) throws IOException, InterruptedException {
-        // Shared topics require a minimum feature level (data format version).
-        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         try {
             for (List<SharedTopic> page : splitIntoPages(changes)) {
                 var _ = store.update(SystemRecordOperation.ANY_VERSION, page, List.of());
@@ -493,16 +487,13 @@ public final class SharedTopicCoordinator {
      * @throws SynapException NO_LEADER, FEATURE_NOT_READY
      */
     private void syncGroup(int group) throws InterruptedException {
+        if (topology.isOutdated(group)) {
+            throw new SynapException(ErrorCode.FEATURE_NOT_READY, topology.describeOutdated(group));
+        }
         if (topology.leader(group) == null) {
             throw new SynapException(
                     ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader, or is unreachable");
         }
-        requireLevel(
-                group,
-                table.all().values().stream()
-                        .mapToInt(SharedTopicCoordinator::featureLevelOf)
-                        .max()
-                        .orElse(FeatureLevel.SHARED_TOPICS));
         Copies confirmedCopies = confirmedCopiesByGroup.get(group);
         if (confirmedCopies != null && confirmedCopies.topics().equals(table.all())) {
             return;
@@ -510,29 +501,12 @@ public final class SharedTopicCoordinator {
         confirmedCopiesByGroup.remove(group);
         try {
             Copies current = confirmedCopies != null ? confirmedCopies : fetchAndReconcileCopies(group);
-            // Skip the update if shared topics were never used, because it would raise the group's feature level (its
-            // data format version).
+            // Skip the update if shared topics were never used, because there is no earlier one to fence.
             boolean isUnused = !store.isUsed() && current.topics().isEmpty();
             confirmedCopiesByGroup.put(group, isUnused ? current : pushCopies(group, current));
         } catch (IOException | SynapException e) {
             throw new SynapException(
                     ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
-        }
-    }
-
-    /** The level from which a group can read this copy. */
-    private static int featureLevelOf(SharedTopic topic) {
-        if (topic.wasAltered()) {
-            return FeatureLevel.TOPIC_CHANGES;
-        }
-        return topic.settings().memoryBytes() != null ? FeatureLevel.HISTORY : FeatureLevel.SHARED_TOPICS;
-    }
-
-    private void requireLevel(int group, int level) {
-        if (!topology.supportsLevel(group, level)) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "group " + group + " does not have feature level " + level + "; upgrade it");
         }
     }
 

@@ -121,7 +121,7 @@ final class SharedTopicCopyStore {
     /**
      * Writes and removes copies, waits for the commit, and returns the resulting version.
      *
-     * @throws SynapException VERSION_MISMATCH, FEATURE_NOT_READY; in both cases nothing has changed
+     * @throws SynapException VERSION_MISMATCH; then nothing has changed
      */
     long update(long expectedVersion, List<SharedTopic> written, List<Bytes> removed)
             throws IOException, InterruptedException {
@@ -132,7 +132,6 @@ final class SharedTopicCopyStore {
 
     private synchronized long execute(long expectedVersion, List<SharedTopic> written, List<Bytes> removed)
             throws IOException, InterruptedException {
-        node.featureLevel().use(TopicRpcs.UPDATE_COPIES.featureLevel(), /* isMember= */ true);
         batch.clear();
         // The compare-and-set comes first, so a version mismatch prevents all other writes.
         batch.add(new SystemRecordOperation.Put(

@@ -7,7 +7,6 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.WalFullException;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
@@ -113,13 +112,6 @@ public final class TopicPublishDeduplicator {
         if (session == null) {
             return Receipt.of(topic, topics.publish());
         }
-        if (!access.mayUseFeatureLevel(FeatureLevel.TOPIC_CHANGES)) {
-            // The next leader can be of a release that refuses the retry.
-            throw new SynapException(
-                    ErrorCode.NOT_SUPPORTED,
-                    "'" + COMMAND + "' cannot be part of a session below feature level " + FeatureLevel.TOPIC_CHANGES
-                            + "; send it without a number");
-        }
         access.bindSession(null);
         long shards = topics.publishShards();
         return Receipt.decode(findEarlierReply(topic, session, shards)
@@ -158,11 +150,7 @@ public final class TopicPublishDeduplicator {
         SharedTopic shared = TopicShardLookup.shared(access.groups(), topic.name());
         Producer producer = new Producer(session.sessionId(), topic);
         boolean hasGrownRecently = shared != null && shared.revision().hasGrownRecently();
-        if (topics.spansGroups(shards)) {
-            if (!hasGrownRecently && !access.groups().otherGroupsSupportLevel(FeatureLevel.TOPIC_CHANGES)) {
-                return Optional.empty();
-            }
-        } else {
+        if (!topics.spansGroups(shards)) {
             // Only the group that executes the publish searches.
             access.requireShardsServed(shards);
             if ((shared != null && !hasGrownRecently)

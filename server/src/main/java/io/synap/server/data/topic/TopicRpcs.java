@@ -13,7 +13,6 @@ import io.synap.engine.topic.TopicState;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.protocol.oplog.StreamOperation.Settings;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcAttempt;
 import io.synap.server.core.rpc.RpcCodec;
@@ -27,14 +26,14 @@ import java.util.Optional;
 
 /** The RPCs for topics that span several shard groups; see {@link SharedTopicCoordinator}. Stateless. */
 final class TopicRpcs {
-    record CreateTopicRequest(SharedTopic topic, Optional<RpcAttempt> attempt) {}
+    record CreateTopicRequest(SharedTopic topic, RpcAttempt attempt) {}
 
     /**
      * Deletes a topic if it still has this ID.
      *
      * @param isRetry whether an earlier attempt may have deleted the topic
      */
-    record DeleteTopicRequest(Bytes name, long id, boolean isRetry, Optional<RpcAttempt> attempt) {}
+    record DeleteTopicRequest(Bytes name, long id, boolean isRetry, RpcAttempt attempt) {}
 
     /**
      * Alters a topic if it still has this creation time.
@@ -42,7 +41,7 @@ final class TopicRpcs {
      * @param partitions the partition count afterwards; 0 keeps it
      */
     record AlterTopicRequest(
-            Bytes name, long createdMillis, int partitions, Settings changes, Optional<RpcAttempt> attempt) {}
+            Bytes name, long createdMillis, int partitions, Settings changes, RpcAttempt attempt) {}
 
     /** Looks for an earlier execution of a publish, on behalf of a group that knows this partition count. */
     record FindPublishRequest(Bytes topic, int partitions, IdempotencySessionId session, long number) {}
@@ -62,7 +61,7 @@ final class TopicRpcs {
         }
     }
 
-    /** A group's copies of the shared topics. Earlier versions send no tombstones. */
+    /** A group's copies of the shared topics. */
     record TopicCopiesResponse(long version, List<SharedTopic> topics, List<Long> tombstones) {}
 
     record UpdateCopiesRequest(long expectedVersion, List<SharedTopic> written, List<Bytes> removed) {}
@@ -70,8 +69,8 @@ final class TopicRpcs {
     /**
      * Requests the statistics of partitions.
      *
-     * @param withHistory whether the response includes {@code memoryBytes} and {@code sealedBytes}, which needs
-     *     {@link FeatureLevel#HISTORY}
+     * @param withHistory whether the response includes {@code memoryBytes} and {@code sealedBytes}. Only a
+     *     member of 1.2 sends false, until it has polled all groups
      */
     record PartitionStatsRequest(List<Bytes> rooms, boolean withHistory) {}
 
@@ -90,17 +89,15 @@ final class TopicRpcs {
                     "create topic",
                     Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
-                    fields(CreateTopicRequest.class, TOPIC, RpcAttempt.TRAILER),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    fields(CreateTopicRequest.class, TOPIC, RpcAttempt.CODEC),
+                    NO_BODY);
 
     static final ShardGroupRpc<DeleteTopicRequest, NoBody> DELETE = ShardGroupRpc.of(
                     "delete topic",
                     Effect.RESUMABLE_WRITE,
                     Idempotence.DEDUPLICATED,
-                    fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.TRAILER),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.CODEC),
+                    NO_BODY);
 
     static final ShardGroupRpc<AlterTopicRequest, NoBody> ALTER = ShardGroupRpc.of(
                     "alter topic",
@@ -112,9 +109,8 @@ final class TopicRpcs {
                             INT64,
                             INT32,
                             RpcCodec.<Settings>of(SharedTopic::writeChanges, SharedTopic::readChanges),
-                            RpcAttempt.TRAILER),
-                    NO_BODY)
-            .sinceLevel(FeatureLevel.TOPIC_CHANGES);
+                            RpcAttempt.CODEC),
+                    NO_BODY);
 
     static final ScatterRpc<FindPublishRequest, FindPublishResponse> FIND_PUBLISH = ScatterRpc.of(
                     "find topic publish",
@@ -126,16 +122,14 @@ final class TopicRpcs {
                             INT32,
                             fields(IdempotencySessionId.class, INT64, INT64),
                             INT64),
-                    fields(FindPublishResponse.class, BOOLEAN, INT64, BYTES.withPresenceFlag()))
-            .sinceLevel(FeatureLevel.TOPIC_CHANGES);
+                    fields(FindPublishResponse.class, BOOLEAN, INT64, BYTES.withPresenceFlag()));
 
     static final ShardGroupRpc<NoBody, TopicCopiesResponse> LIST_COPIES = ShardGroupRpc.of(
                     "list shared topics",
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     NO_BODY,
-                    fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()))
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()));
 
     /** A compare-and-set, which returns the resulting version of the copies. */
     static final ShardGroupRpc<UpdateCopiesRequest, Long> UPDATE_COPIES = ShardGroupRpc.of(
@@ -143,18 +137,15 @@ final class TopicRpcs {
                     Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     fields(UpdateCopiesRequest.class, INT64, TOPIC.list(), BYTES.list()),
-                    INT64)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    INT64);
 
     /** Returns whether the topic with this name exists. */
     static final ScatterRpc<Bytes, Boolean> FIND = ScatterRpc.of(
-                    "find topic", Effect.NONE, Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    "find topic", Effect.NONE, Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN);
 
     /** Validates a creation or an alteration before it begins. */
     static final ScatterRpc<SharedTopic, NoBody> CHECK = ScatterRpc.of(
-                    "check topic", Effect.NONE, Idempotence.IDEMPOTENT, TOPIC, NO_BODY)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    "check topic", Effect.NONE, Idempotence.IDEMPOTENT, TOPIC, NO_BODY);
 
     /** Creates, alters or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
     static final ScatterRpc<List<SharedTopic>, List<TopicState>> CHANGE_PARTS = ScatterRpc.of(
@@ -162,16 +153,14 @@ final class TopicRpcs {
                     Effect.WRITE,
                     Idempotence.IDEMPOTENT,
                     TOPIC.list(),
-                    fields(TopicState.class, BYTES, INT32, INT64).untilEnd())
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    fields(TopicState.class, BYTES, INT32, INT64).untilEnd());
 
     static final ScatterRpc<PartitionStatsRequest, List<PartitionStatsEntry>> PARTITION_STATS = ScatterRpc.of(
                     "read partition stats",
                     Effect.NONE,
                     Idempotence.IDEMPOTENT,
                     fields(PartitionStatsRequest.class, BYTES.list(), OMITTED_IF_FALSE),
-                    request -> request.withHistory() ? STATS_WITH_HISTORY : STATS)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    request -> request.withHistory() ? STATS_WITH_HISTORY : STATS);
 
     private TopicRpcs() {}
 

@@ -1,7 +1,6 @@
 package io.synap.server.lifecycle.extension;
 
 import io.synap.protocol.oplog.Bytes;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -17,8 +16,7 @@ final class AccessLogRpcs {
                     Effect.WRITE,
                     Idempotence.AT_MOST_ONCE,
                     RpcCodec.BYTES.list(),
-                    RpcCodec.NO_BODY)
-            .sinceLevel(FeatureLevel.REMOTE_COMMANDS);
+                    RpcCodec.NO_BODY);
 
     private AccessLogRpcs() {}
 }

@@ -130,8 +130,7 @@ final class HttpAccessLogWriter {
     }
 
     private boolean canForward() {
-        return node.role() == ReplicationRole.PRIMARY
-                && new RemoteCommandClient(node.groups()).isSupportedFor(1L << ExtensionHost.EXTENSION_SHARD);
+        return node.role() == ReplicationRole.PRIMARY && new RemoteCommandClient(node.groups()).isAvailable();
     }
 
     /** Queues a batch, or counts its records as dropped. Never blocks. */

@@ -205,8 +205,14 @@ class ClusterWideCommandsTest {
     @Test
     void flushallThatArrivesAfterItsOwnRetryDoesNotDeleteNewerWrites() throws Exception {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-        IntFunction<Bytes> attempt = number ->
-                Bytes.of(ByteBuffer.allocate(12).putLong(42).putInt(number).array());
+        IntFunction<Bytes> attempt = number -> Bytes.of(ByteBuffer.allocate(36)
+                .putLong(42)
+                .putInt(number)
+                .putInt(1)
+                .putLong(Long.MAX_VALUE)
+                .putInt(2)
+                .putLong(Long.MAX_VALUE)
+                .array());
         rpc.gather(RawRpc.scattered("flush keys"), -1L, () -> attempt.apply(2));
         groups.call(2, "SET", "{far}later", "v");
 
@@ -216,6 +222,18 @@ class ClusterWideCommandsTest {
         rpc.gather(RawRpc.scattered("flush keys"), -1L, () -> attempt.apply(1));
 
         assertThat(command(1, "kv.flushall", "{}").getLong("flushed")).isEqualTo(1);
+    }
+
+    @Test
+    void flushallWithoutADeadlineIsRefused() {
+        var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        Bytes attempt = Bytes.of(ByteBuffer.allocate(12).putLong(43).putInt(1).array());
+        groups.call(2, "SET", "{far}kept", "v");
+
+        assertThatThrownBy(() -> rpc.gather(RawRpc.scattered("flush keys"), -1L, () -> attempt))
+                .hasMessageContaining("too late");
+
+        assertThat(groups.call(2, "DEL", "{far}kept")).isEqualTo(1L);
     }
 
     @Test
@@ -231,7 +249,6 @@ class ClusterWideCommandsTest {
 
     @Test
     void createTopicThatArrivesAfterItsOwnRetryDoesNotRecreateADeletedTopic() throws Exception {
-        Eventually.until(() -> groups.node(1).groups().otherGroupsSupportLevel(FeatureLevel.SHARED_TOPICS));
         sendTopicCreation(2);
         command(1, "topic.delete", "{'topic':'late'}");
 
@@ -252,7 +269,6 @@ class ClusterWideCommandsTest {
 
     @Test
     void retryDeduplicationStateMigratesWithShard() {
-        Eventually.until(() -> groups.node(1).featureLevel().allows(FeatureLevel.REMEMBERED_NO_OPS));
         String delete = "'command':'kv.del','number':1,'session':'" + "1".repeat(32) + "'";
         String expire = "'command':'kv.getex','retry_id':'" + "2".repeat(32) + "'";
         sendAttempt(delete, 2);
@@ -608,10 +624,11 @@ class ClusterWideCommandsTest {
     @Test
     void refusalOfAnOlderGroupNamesTheFeatureLevelOfTheRpc() {
         var client = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
-        var rpc = RawRpc.named("future").sinceLevel(99);
+        var rpc = RawRpc.named("future").sinceLevel(FeatureLevel.MAX + 1);
 
         assertThatThrownBy(() -> client.callWithRetry(() -> 2, 10_000, rpc, () -> Bytes.EMPTY))
-                .hasMessageContainingAll("does not support the RPC 'future'", "needs feature level 99");
+                .hasMessageContainingAll(
+                        "does not support the RPC 'future'", "needs feature level " + (FeatureLevel.MAX + 1));
     }
 
     @Test

@@ -13,7 +13,6 @@ import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.MigrationRpcs.FileChunkRequest;
 import io.synap.server.cluster.sharding.MigrationRpcs.FileInventory;
 import io.synap.server.cluster.sharding.MigrationRpcs.HistoryFilesRequest;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TwoGroupCluster;
@@ -24,7 +23,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -130,7 +128,6 @@ class HistoryMigrationTest {
     @Test
     @Tag("nightly")
     void filesThatAreMergedDuringAMigrationSurviveARestartOfTheTarget() throws IOException {
-        Eventually.until(() -> groups.node(1).featureLevel().allows(FeatureLevel.HISTORY_MERGES));
         sealSmallFiles(3);
         once(probe(2)::beforePiece, () -> {
             sealSmallFiles(1);
@@ -239,20 +236,6 @@ class HistoryMigrationTest {
     }
 
     @Test
-    @Tag("ci")
-    void targetThatGrantsNoWindowReceivesOneChunkAtATime() {
-        createWithFiles(ROOM, 2);
-        String large = "x".repeat(4 * ShardMigrationCommitter.CHUNK_BYTES_MAX);
-        groups.call(1, "SET", "{" + ROOM + "}large", large);
-        probe(2).refuseWindows();
-
-        groups.move(ROOM, 2);
-
-        assertReads(2, ROOM, 0);
-        assertThat(large.equals(groups.call(2, "GET", "{" + ROOM + "}large"))).isTrue();
-    }
-
-    @Test
     @Tag("nightly")
     void reorderedLostAndRepeatedChunksNeverStoreAWrongFile() throws Exception {
         createWithFiles(ROOM, 1);
@@ -264,12 +247,9 @@ class HistoryMigrationTest {
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
         try (var receiver = new MigrationFileReceiver(groups.node(2), new ShardMigrationCommitter(groups.node(2)))) {
             var _ = receiver.receiveChunks(List.of(third(fileId, content, 0), third(fileId, content, 0)));
-            assertThatIOException()
-                    .as("the chunk after a lost one")
-                    .isThrownBy(() -> receiver.receiveChunk(third(fileId, content, 2)));
-            assertThat(MigrationProbe.files(folder.resolve("group2"))).hasSize(1);
-
             FutureTask<?> early = sendEarly(receiver, third(fileId, content, 2));
+            assertThat(early).as("the chunk after a lost one").isNotDone();
+            assertThat(MigrationProbe.files(folder.resolve("group2"))).hasSize(1);
             assertThat(probe(2).stored()).isEmpty();
             var _ = receiver.receiveChunks(List.of(third(fileId, content, 1)));
             var _ = early.get();
@@ -299,14 +279,14 @@ class HistoryMigrationTest {
         try (var receiver = new MigrationFileReceiver(groups.node(2), new ShardMigrationCommitter(groups.node(2)))) {
             FutureTask<?> successor = sendEarly(receiver, third(fileId, content, 1));
             probe(2).store().setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
-            assertThatIOException().isThrownBy(() -> receiver.receiveChunk(third(fileId, content, 0)));
+            assertThatIOException().isThrownBy(() -> receiver.receiveChunks(List.of(third(fileId, content, 0))));
             assertThatThrownBy(successor::get).hasCauseInstanceOf(RpcRefusedException.class);
             assertThatThrownBy(() -> receiver.receiveChunks(List.of(third(fileId, content, 2))))
                     .as("a successor that arrives after the failure")
                     .isInstanceOf(RpcRefusedException.class);
             probe(2).store().setOptions(HistoryFileStoreOptions.defaults());
 
-            assertThat(receiver.listMissingFiles(nextAttempt).windowChunks()).contains(RpcWindow.affordableChunks());
+            assertThat(receiver.listMissingFiles(nextAttempt).windowChunks()).isEqualTo(RpcWindow.affordableChunks());
             FutureTask<?> stale = sendEarly(receiver, third(fileId, content, 1));
             var _ = receiver.listMissingFiles(nextAttempt);
             FutureTask<?> last = sendEarly(receiver, third(fileId, content, 2));
@@ -326,7 +306,7 @@ class HistoryMigrationTest {
         createWithFiles(ROOM, 4);
         probe(2).intercept(MigrationRpcs.MISSING_FILES.name(), real -> request -> {
             FileInventory inventory = (FileInventory) real.handle(request);
-            return new FileInventory(inventory.usableDiskBytes(), inventory.missing(), Optional.of(1));
+            return new FileInventory(inventory.usableDiskBytes(), inventory.missing(), 1);
         });
         Set<Thread> windowThreads = ConcurrentHashMap.newKeySet();
         probe(2).beforeFileChunk(() -> Thread.getAllStackTraces().keySet().stream()
@@ -355,16 +335,12 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void migrationToGroupWithFullDiskOrOlderVersionIsRejectedWithoutSideEffects() {
+    void migrationToGroupWithFullDiskIsRejectedWithoutSideEffects() {
         createWithFiles(ROOM, 1);
         ShardPlacement before = placement(2);
         probe(2).store().setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("n1 of group 2", "disk_reserve_bytes");
         groups.move("without history", 2);
-
-        probe(2).store().setOptions(HistoryFileStoreOptions.defaults());
-        probe(2).reportLevel(6);
-        assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("does not have feature level 7");
 
         assertThat(placement(2)).isEqualTo(before);
         assertThat(MigrationProbe.files(folder.resolve("group2"))).isEmpty();

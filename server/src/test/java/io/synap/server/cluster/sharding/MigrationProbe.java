@@ -6,7 +6,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
-import io.synap.server.cluster.sharding.MigrationRpcs.BeginShardResponse;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ShardGroupRpc;
@@ -38,7 +37,6 @@ public record MigrationProbe(TestServer server) {
     }
 
     public void beforeFileChunk(Action action) {
-        before(MigrationRpcs.FILE_CHUNK, action);
         before(MigrationRpcs.FILE_CHUNKS, action);
     }
 
@@ -46,20 +44,6 @@ public record MigrationProbe(TestServer server) {
     public void beforePiece(Action action) {
         before(MigrationRpcs.SHARD_CHUNK, action);
         before(MigrationRpcs.FOLLOWING_CHUNK, action);
-    }
-
-    /** Acts like a version below feature level 9, which grants no window and does not know its RPCs. */
-    void refuseWindows() {
-        intercept(MigrationRpcs.BEGIN_SHARD.name(), real -> request -> {
-            BeginShardResponse response = (BeginShardResponse) real.handle(request);
-            return new BeginShardResponse(
-                    response.fencingToken(), response.ownershipEpoch(), response.hasLeft(), Optional.empty());
-        });
-        for (ShardGroupRpc<?, ?> rpc : List.of(MigrationRpcs.FOLLOWING_CHUNK, MigrationRpcs.FILE_CHUNKS)) {
-            before(rpc, () -> {
-                throw refusal();
-            });
-        }
     }
 
     private void before(ShardGroupRpc<?, ?> rpc, Action action) {
@@ -92,13 +76,18 @@ public record MigrationProbe(TestServer server) {
         return new RpcRefusedException("the test ends the migration");
     }
 
-    void reportLevel(int level) {
+    /** Makes the group report this feature level, until the returned action runs. */
+    Runnable reportLevel(int level) {
+        AtomicBoolean isActive = new AtomicBoolean(true);
         RpcCodec<ShardGroupStatus> codec = TopologyRpcs.STATUS.responseCodec().apply(Optional.empty());
         intercept(TopologyRpcs.STATUS.name(), real -> request -> {
             byte[] status = codec.encode((ShardGroupStatus) real.handle(request));
-            ByteBuffer.wrap(status).putInt(status.length - Long.BYTES - Integer.BYTES, level);
+            if (isActive.get()) {
+                ByteBuffer.wrap(status).putInt(status.length - Long.BYTES - Integer.BYTES, level);
+            }
             return codec.decode(status);
         });
+        return () -> isActive.set(false);
     }
 
     /** As if the source had been silent for an hour. */

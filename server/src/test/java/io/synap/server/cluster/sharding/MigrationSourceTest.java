@@ -1,7 +1,6 @@
 package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.DataTypeStore;
@@ -9,11 +8,9 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.MigrationRpcs.ShardChunkRequest;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
@@ -32,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A single server acts as the source in group 1, because a leader would raise its feature level at once. */
+/** A single server acts as the source in group 1, so that no poll changes its placements. */
 @Timeout(60)
 @Tag("ci")
 final class MigrationSourceTest {
@@ -55,18 +52,13 @@ final class MigrationSourceTest {
     }
 
     @Test
-    void outdatedMigrationCanBeAbandonedOnlyAfterAllMembersAreUpgraded() throws Exception {
+    void outdatedMigrationLeavesASupersededCopy() throws Exception {
         groups.move("returned", 2);
         groups.move("returned", 1);
         Shard copy = node.engine().shard(TestCluster.shardOf("returned"));
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         new ShardMigrationCommitter(node).setPlacement(copy.index(), ShardPlacement.INITIAL, leaving);
 
-        raiseLevel(FeatureLevel.SUPERSEDED_SHARDS - 1);
-        assertThatIOException().isThrownBy(() -> resumeCutover(copy)).withMessageContaining("upgrade all members");
-        assertThat(copy.placement()).isEqualTo(leaving);
-
-        raiseLevel(FeatureLevel.SUPERSEDED_SHARDS);
         resumeCutover(copy);
         assertThat(copy.placement().isSuperseded()).isTrue();
     }
@@ -156,11 +148,6 @@ final class MigrationSourceTest {
 
         assertThat(rounds).hasValueBetween(2, 4);
         assertThat(groups.call(2, "STRLEN", "moved")).isEqualTo((long) rounds.get() * write.length());
-    }
-
-    private void raiseLevel(int level) {
-        node.featureLevel().raise(level);
-        Eventually.until(() -> node.featureLevel().get() == level);
     }
 
     private void resumeCutover(Shard shard) throws IOException, InterruptedException {

@@ -40,7 +40,6 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -238,21 +237,28 @@ final class MigrationTargetTest {
     }
 
     @Test
-    void windowNeedsItsFeatureLevelAndOnlyOneSourceGroupGetsIt() throws Exception {
-        assertThat(grantedWindow(SHARD, 2)).isEmpty();
-        node.featureLevel().watch(_ -> {});
-        node.featureLevel().raise(FeatureLevel.MIGRATION_WINDOW);
-        Eventually.until(() -> node.featureLevel().allows(FeatureLevel.MIGRATION_WINDOW));
+    void onlyOneSourceGroupGetsAWindow() throws Exception {
         committer.setPlacement(0, ShardPlacement.INITIAL, new ShardPlacement(State.AWAY, 3, 0));
 
-        assertThat(grantedWindow(SHARD, 2)).contains(RpcWindow.affordableChunks());
-        assertThat(grantedWindow(0, 3)).contains(1);
+        assertThat(grantedWindow(SHARD, 2)).isEqualTo(RpcWindow.affordableChunks());
+        assertThat(grantedWindow(0, 3)).isEqualTo(1);
     }
 
-    private Optional<Integer> grantedWindow(int shard, int sourceGroup) throws IOException, InterruptedException {
+    @Test
+    void shardOfAGroupWithAHigherFeatureLevelIsRefused() {
+        var request = new BeginShardRequest(
+                SHARD, 2, 0, /* isResumingCutover= */ false, 0, node.time().now(), FeatureLevel.MAX + 1, 0);
+
+        assertThatThrownBy(() -> target.handleBegin(request))
+                .isInstanceOf(RpcRefusedException.class)
+                .hasMessageContaining("does not have feature level " + (FeatureLevel.MAX + 1));
+        assertThat(engine.shard(SHARD).placement().state()).isEqualTo(State.AWAY);
+    }
+
+    private int grantedWindow(int shard, int sourceGroup) throws IOException, InterruptedException {
         // As for a resumed cutover, which skips the check of the clocks.
-        return target.handleBegin(
-                        new BeginShardRequest(shard, sourceGroup, 0, /* isResumingCutover= */ true, 0, 0, 1, 0))
+        return target.handleBegin(new BeginShardRequest(
+                        shard, sourceGroup, 0, /* isResumingCutover= */ true, 0, 0, FeatureLevel.MIN, 0))
                 .windowChunks();
     }
 
@@ -298,7 +304,6 @@ final class MigrationTargetTest {
     /** Starts an incarnation in another shard, and returns it. */
     private long recover() throws IOException, InterruptedException {
         long incarnation = Incarnations.next(0, Clock.systemUTC().millis());
-        node.featureLevel().confirm(FeatureLevel.INCARNATIONS);
         new ShardMigrationCommitter(node)
                 .commit(1L, operations -> operations.execute(0, new StartIncarnation(incarnation)));
         return incarnation;
@@ -331,10 +336,9 @@ final class MigrationTargetTest {
         begin(isLeaving, 0);
     }
 
-    /** Begins the migration like an older version, which sends no heap size. */
     private void begin(boolean isLeaving, long moves) throws IOException, InterruptedException {
         step = target.handleBegin(new BeginShardRequest(
-                        SHARD, 2, moves, isLeaving, 0, node.time().now(), 1, 0))
+                        SHARD, 2, moves, isLeaving, 0, node.time().now(), FeatureLevel.MIN, 0))
                 .fencingToken();
     }
 

@@ -7,7 +7,6 @@ import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.server.Eventually;
 import io.synap.server.core.dispatch.RemoteCommand;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import java.io.IOException;
@@ -48,9 +47,6 @@ class RemoteCommandsTest {
         groups.add(2);
         groups.add(3);
         groups.awaitKnown(3);
-        for (int group : GROUPS) {
-            Eventually.until(() -> groups.node(group).groups().otherGroupsSupportLevel(FeatureLevel.REMOTE_COMMANDS));
-        }
         groups.move("{b}", 2);
         groups.move("{c}", 3);
     }
@@ -268,7 +264,7 @@ class RemoteCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    void groupThatIsDownOrTooOldAffectsOnlyItsOwnKeys() {
+    void groupThatIsDownAffectsOnlyItsOwnKeys() {
         groups.stop(3);
         assertThat(text(groups.command(1, "script.load", "{'script':'return 1'}")))
                 .contains("sha1");
@@ -279,9 +275,7 @@ class RemoteCommandsTest {
         }
         assertThat(text(groups.json(1, "GET", "/channels", ""))).endsWith("},'missing_groups':[3]}");
         Eventually.until(() -> groups.node(1).groups().leader(3) == null);
-        groups.node(1).groups().setFeatureLevel(3, FeatureLevel.REMOTE_COMMANDS - 1);
 
-        assertThat(post(1, "/kv/mdel", "{'keys':['{a}old','{c}old']}")).contains("CROSS_SLOT");
         assertThat(post(1, "/kv/mdel", "{'keys':['{a}old','{b}old']}")).contains("\"deleted\":0");
         assertThat(groups.request(1, "GET", "/kv-stats", "")).startsWith("200");
     }

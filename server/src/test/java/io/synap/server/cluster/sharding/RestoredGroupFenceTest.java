@@ -268,7 +268,7 @@ class RestoredGroupFenceTest {
         assertThat(groups.call(3, "GET", "{left}key")).isEqualTo("old");
     }
 
-    /** As below feature level 7, the source cannot end the cutover itself. */
+    /** The source cannot end the cutover itself. */
     @Test
     void restoredGroupAbandonsAnOutdatedMigrationEvenIfItsTargetIsDown() throws Exception {
         addThirdGroup();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc;
-import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the declared RPCs against recorded exchanges. The file {@code shard-group-rpcs.txt} describes its format. */
@@ -121,31 +120,14 @@ final class ShardGroupRpcGoldenTest {
                 .isEqualTo(golden);
     }
 
-    /** Cuts the trailing fields off the first recorded exchange of an RPC. */
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-        state          |  0 |   8 | featureLevel=8, revision=0, leaderAdvertised=absent)
-        state          |  0 |  12 | featureLevel=3, revision=0, leaderAdvertised=absent)
-        shard sizes    |  0 | 520 | 0, 0], spareDiskBytes=0)
-        begin shard    |  8 |   0 | heapBytes=0)
-        begin shard    |  0 |   1 | hasLeft=false, windowChunks=absent)
-        begin shard    |  0 |   9 | ownershipEpoch=0, hasLeft=false, windowChunks=absent)
-        count keys     |  0 |  12 | flushDeadline=absent)
-        flush keys     | 24 |   0 | number=1), deadlines=[])
-        flush keys     | 36 |   0 | (attempt=absent, deadlines=[])
-        write settings | 12 |   0 | attempt=absent)
-        create topic   | 12 |   0 | attempt=absent)
-        delete topic   | 12 |   0 | attempt=absent)
-        """)
-    void trailingFieldsThatOlderVersionsOmitGetDefaults(String name, int requestBytes, int responseBytes, String fields)
-            throws IOException {
-        Exchange golden = first(name);
-        Exchange older = replay(cut(golden.requestHex(), requestBytes), cut(golden.responseHex(), responseBytes));
-
-        assertThat(older.response()).doesNotStartWith("throws ");
-        assertThat(requestBytes > 0 ? older.request() : older.response()).contains(fields);
+    @Test
+    void noRpcNeedsLessThanTheLowestFeatureLevelOrMoreThanTheHighest() {
+        assertThat(ShardGroupRpc.LEVEL_MIN).isEqualTo(FeatureLevel.MIN);
+        assertThat(RPCS.values())
+                .allSatisfy(rpc -> assertThat(rpc.featureLevel()).isBetween(FeatureLevel.MIN, FeatureLevel.MAX));
     }
 
+    /** A member of 1.2 sends this form until it has polled all groups. */
     @Test
     void partitionStatsOmitTheHistoryFieldsUnlessTheyAreRequested() throws IOException {
         Exchange golden = first("read partition stats");
@@ -175,7 +157,16 @@ final class ShardGroupRpcGoldenTest {
         Exchange golden = first("move shard");
 
         assertThatThrownBy(() -> replay(cut(golden.requestHex(), Integer.BYTES), golden.responseHex()))
-                .isInstanceOf(EOFException.class);
+                .hasMessageContainingAll("'move shard' lacks a field", "version 1.2");
+    }
+
+    @Test
+    void statusWithoutAFeatureLevelIsRejected() throws IOException {
+        Exchange golden = first("state");
+
+        assertThat(replay(golden.requestHex(), cut(golden.responseHex(), Integer.BYTES + Long.BYTES))
+                        .response())
+                .contains("'state' lacks a field", "version 1.2");
     }
 
     private static Exchange first(String name) throws IOException {

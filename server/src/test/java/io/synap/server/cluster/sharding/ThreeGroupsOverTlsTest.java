@@ -12,42 +12,33 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.tls.AcceptedPemFiles;
 import io.synap.server.core.tls.CertificateReloader;
 import io.synap.server.core.tls.TestCertificateAuthority;
-import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three groups with accounts and mutual TLS, each with its own certificate. Most requests pass between groups 2 and 3. */
 @Tag("nightly")
 @Timeout(120)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeGroupsOverTlsTest {
     private static final String KEY = "key-of-the-administrator";
-    private static final int LAST = Order.DEFAULT + 1;
 
     private static Path folder;
     private static TestCertificateAuthority authority;
@@ -213,22 +204,13 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void shardGroupsReportTheirSupportedFeatureVersionUnlessTheyRunAnOlderRelease() throws IOException {
+    void shardGroupsReportTheirSupportedFeatureLevel() {
         assertThat(groups.json(3, "GET", "/cluster/groups", "").findValues("feature_level"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
-        assertThat(groups.node(2).groups().otherGroupsSupportLevel(FeatureLevel.MAX))
-                .isTrue();
-
-        try (ShardLeaderClient client = clients(2).leaderClient(3)) {
-            RpcCodec<ShardGroupStatus> codec =
-                    TopologyRpcs.STATUS.responseCodec().apply(Optional.empty());
-            byte[] status = codec.encode(ShardGroupStatus.fetch(client));
-            String topology = groups.node(3).groups().topologyRecord();
-            int end = new String(status, StandardCharsets.ISO_8859_1).indexOf(topology) + topology.length();
-            assertThat(codec.decode(Arrays.copyOf(status, end)).featureLevel())
-                    .isEqualTo(ShardGroupTopology.UNREPORTED_LEVEL);
-        }
+        assertThat(groups.node(2).groups().supportsLevel(3, FeatureLevel.MAX)).isTrue();
+        assertThat(groups.node(2).groups().supportsLevel(3, FeatureLevel.MAX + 1))
+                .isFalse();
     }
 
     private static ShardLeaderClientFactory clients(int group) throws IOException {
@@ -274,24 +256,5 @@ class ThreeGroupsOverTlsTest {
                 .doesNotContain("General OpenSslEngine");
         groups.stop(4);
         assertThat(groups.node(1).groups().otherGroups()).containsExactly(2, 3);
-    }
-
-    @Test
-    @Order(LAST)
-    void newKindOfPermissionCannotBeGrantedUntilAllShardGroupsAreUpgraded() {
-        groups.move("synap-audit", 1);
-        String user =
-                "{'username':'%s','password':'password1','permissions':[{'resource':'queue:*','actions':['inspect']}]}";
-        groups.command(1, "user.create", user.formatted("ann"));
-        groups.stop(3);
-        Eventually.until(() -> groups.node(1).groups().leader(3) == null);
-        groups.node(1).groups().setFeatureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
-
-        for (int group = 1; group <= 2; group++) {
-            String command = "{'command':'user.create','payload':" + user.formatted("bob") + "}";
-            assertThat(groups.post(group, "/command", command.replace('\'', '"')))
-                    .contains("FEATURE_NOT_READY", "in all shard groups");
-        }
-        groups.command(2, "user.change", "{'username':'ann','enabled':false}");
     }
 }

@@ -307,7 +307,5 @@ class TopicRecoveryTest {
         groups.awaitLeader(1);
         groups.awaitLeader(2);
         groups.awaitKnown();
-        Eventually.until(() -> ColocationRules.canShareTopics(groups.node(1).groups())
-                && ColocationRules.canShareTopics(groups.node(2).groups()));
     }
 }

@@ -3,11 +3,7 @@ package io.synap.server.cluster.sharding;
 import static io.synap.server.cluster.sharding.TopicCluster.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.oplog.Bytes;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.DataNode;
-import io.synap.server.core.topology.ShardGroupTopology;
-import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestCluster;
@@ -114,33 +110,5 @@ class TopicsInThreeGroupsTest {
                             .asInt())
                     .isNotIn(partitionsIn(3));
         }
-    }
-
-    /** Group 3 is down, so it does not report its level again. */
-    @Test
-    @Order(3)
-    void shardsOfMultiShardTopicCannotMigrateWhileAnyGroupRunsOlderVersion() throws IOException, InterruptedException {
-        ShardGroupTopology topology = groups.node(1).groups();
-        topology.setFeatureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
-        String local = IntStream.range(0, 1000)
-                .mapToObj(number -> "t" + number)
-                .filter(name -> Long.bitCount(shardsOf(name)) == 2 && (shardsOf(name) & ~topology.servedShards()) == 0)
-                .findFirst()
-                .orElseThrow();
-
-        assertThat(cluster.request(1, "POST", "/topics/wide", "{'num_partitions':64}"))
-                .contains("FEATURE_NOT_READY");
-        cluster.ok(1, "POST", "/topics/" + local, "{'num_partitions':1}");
-
-        DataNode node = groups.node(1);
-        assertThat(ShardSizeReport.measure(node, new ShardMigrationCommitter(node))
-                        .pinned())
-                .isEqualTo(shardsOf(local));
-        assertThat(groups.tryMove(local, 2)).contains("the topic '" + local + "'");
-        assertThat(topology.servedShards() & shardsOf(local)).isEqualTo(shardsOf(local));
-    }
-
-    private static long shardsOf(String topic) {
-        return SharedTopic.shards(Bytes.utf8(topic), 1);
     }
 }

@@ -45,7 +45,7 @@ class MemberSessionTest {
     }
 
     private static CompletableFuture<Ticket> ticket(MemberSessionClient client) {
-        return client.requestTicket(LEADER, 1, true);
+        return client.requestTicket(LEADER, 1);
     }
 
     private boolean admits(Ticket ticket) {
@@ -236,7 +236,7 @@ class MemberSessionTest {
     void sameMemberNameInDifferentShardGroupsGetsSeparateSessions() {
         connect(member);
 
-        start("n1").requestTicket(LEADER, 3, true).join();
+        start("n1").requestTicket(LEADER, 3).join();
 
         assertThat(closed).isEmpty();
     }
@@ -281,20 +281,19 @@ class MemberSessionTest {
     }
 
     @Test
-    void upgradedClusterRefusesToForwardRequestsToALeaderWithoutFencingSupport() {
+    void nodeRefusesToForwardRequestsToALeaderThatAssignsNoEpoch() {
         member.setHttpTransport((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
-        assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
-        assertThat(member.requestTicket(LEADER, 1, true)).isCompletedExceptionally();
+        assertThat(member.requestTicket(LEADER, 1)).isCompletedExceptionally();
     }
 
     @Test
-    void nodeRefusesToForwardWithoutFencingTokenOnceLeaderIsKnownToSupportFencing() {
+    void nodeRefusesToForwardWhileItCannotRevokeALostRequest() {
         Ticket lost = connect(member);
         partitioned = true;
         lost.revoke();
 
-        assertThat(member.requestTicket(LEADER, 1, false)).isCompletedExceptionally();
+        assertThat(member.requestTicket(LEADER, 1)).isCompletedExceptionally();
     }
 
     @Test

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * Finds events by their correlation_id, in one room or in all that the client may read. Confined to one event loop.
  *
  * <p>Each page is sorted by time. Consecutive pages go through the shards, and within a shard through the events in
- * append order. With several shard groups, a scatter-gather job collects the page. While one of them is down or too
- * old for that, a page ends before a shard of another group, which serves the next page.
+ * append order. With several shard groups, a scatter-gather job collects the page. While one of them is down, a
+ * page ends before a shard of another group, which serves the next page.
  */
 public final class CorrelationIdSearch {
     static final int SLICE_EVENTS = 16;

@@ -8,7 +8,6 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Effect;
@@ -44,8 +43,7 @@ final class EventSearchRpcs {
                             SearchResult.class,
                             fields(FoundEvent.class, INT32, CURSOR, BYTES, STRING, INT64, BYTES)
                                     .list(),
-                            CURSOR))
-            .sinceLevel(FeatureLevel.EVENT_SEARCH);
+                            CURSOR));
 
     private EventSearchRpcs() {}
 }

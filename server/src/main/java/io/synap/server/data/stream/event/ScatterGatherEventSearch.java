@@ -68,12 +68,10 @@ public final class ScatterGatherEventSearch {
                 (access, shards, request) -> new ScatterGatherEventSearch(access, shards, request).search());
     }
 
-    /** Whether all other groups have a known leader that supports the search. */
+    /** Whether all other groups have a known leader. */
     static boolean isAvailable(ShardGroupTopology groups) {
-        int level = EventSearchRpcs.SEARCH.perGroup().featureLevel();
         return !groups.otherGroups().isEmpty()
-                && groups.supportsLevel(groups.ownGroup(), level)
-                && groups.otherGroups().stream().allMatch(group -> PartialGather.isAvailable(groups, group, level));
+                && groups.otherGroups().stream().allMatch(group -> PartialGather.isAvailable(groups, group));
     }
 
     /** Returns the next matches in the rooms that the client may read, and blocks. The cursor must not be at the end. */

@@ -10,7 +10,6 @@ import static io.synap.server.core.rpc.RpcCodec.fields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.RpcCodec;
 import io.synap.server.core.rpc.ScatterRpc;
 import io.synap.server.core.rpc.ShardGroupRpc.Effect;
@@ -46,8 +45,7 @@ final class PartitionRpcs {
                     Idempotence.IDEMPOTENT,
                     RpcCodec.of(PartitionRpcs::writeRequest, PartitionRpcs::readRequest)
                             .untilEnd(),
-                    PartitionRpcs::resultsCodec)
-            .sinceLevel(FeatureLevel.SHARED_TOPICS);
+                    PartitionRpcs::resultsCodec);
 
     private PartitionRpcs() {}
 
