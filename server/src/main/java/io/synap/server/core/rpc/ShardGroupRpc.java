@@ -1,6 +1,5 @@
 package io.synap.server.core.rpc;
 
-import io.synap.server.core.node.FeatureLevel;
 import java.util.function.Function;
 
 /**
