@@ -246,8 +246,8 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         Bytes room = RpcCodec.BYTES.read(in);
         switch (type) {
             case PRESENT -> mirrorMemberOrRefuse(room, readMember(in), resumedRooms.contains(room), 0);
-            case JOINED -> mirrorMemberOrRefuse(room, readMember(in), /* announce= */ true, readLeaderMemberCount(in));
-            case LEFT -> presence.removeMirrored(room, readMember(in).id(), readLeaderMemberCount(in));
+            case JOINED -> mirrorMemberOrRefuse(room, readMember(in), /* announce= */ true, in.readInt());
+            case LEFT -> presence.removeMirrored(room, readMember(in).id(), in.readInt());
             case UNWATCHED -> {
                 resumedRooms.remove(room);
                 refusedRooms.remove(room);
@@ -256,11 +256,6 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
             case REFUSED -> onRefused(room, in.readLong(), new SynapException(ErrorCode.LIMIT_REACHED, in.readUTF()));
             default -> throw new IOException("unknown presence message " + type);
         }
-    }
-
-    /** Reads the room's member count on the leader; 0 if the leader runs an older version that does not send it. */
-    private static int readLeaderMemberCount(DataInputStream in) throws IOException {
-        return in.available() > 0 ? in.readInt() : 0;
     }
 
     /**

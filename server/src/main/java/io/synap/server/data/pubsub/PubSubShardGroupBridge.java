@@ -3,7 +3,6 @@ package io.synap.server.data.pubsub;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.dispatch.PartialGather;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.pubsub.PubSubRpcs.BatchResponse;
@@ -130,7 +129,7 @@ public final class PubSubShardGroupBridge {
     RemoteReceiverCount newReceiverCount(PubSubMessage message) {
         ForwardedPubSubMessage forwarded = new ForwardedPubSubMessage(message, /* sharded= */ false);
         List<Integer> groups = topology.otherGroups().stream()
-                .filter(group -> PartialGather.isAvailable(topology, group, FeatureLevel.REMOTE_COMMANDS)
+                .filter(group -> PartialGather.isAvailable(topology, group)
                         && outboxes.computeIfAbsent(group, this::openOutbox).shouldAwait(forwarded))
                 .toList();
         return groups.isEmpty() ? null : new RemoteReceiverCount(groups);

@@ -148,7 +148,7 @@ final class PubSubShardGroupOutbox {
                     sendingSinceNanos = System.nanoTime();
                     sending = true;
                     boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
-                    batch = interest.filterSubscribed(batch, takeInvalidation() || (wasIdle && interest.isSupported()));
+                    batch = interest.filterSubscribed(batch, takeInvalidation() || wasIdle);
                     send(batch);
                     lastBatchNanos = System.nanoTime();
                     reachable = true;

@@ -1,6 +1,5 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.data.pubsub.PubSubRpcs.InterestEntry;
 import io.synap.server.data.pubsub.PubSubRpcs.InterestRequest;
@@ -48,7 +47,7 @@ final class RemoteGroupInterest {
     private final WildcardSubscriptionTrie wildcardTrie = new WildcardSubscriptionTrie();
     private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
 
-    /** Whether all messages must be sent, because the group has too many subscriptions to list or cannot list them. */
+    /** Whether all messages must be sent, because the group has too many subscriptions to list. */
     private volatile boolean wantsEverything;
 
     /** The time until which publishers may rely on this copy for their receiver counts. */
@@ -58,7 +57,6 @@ final class RemoteGroupInterest {
     private long epoch;
 
     private long version;
-    private boolean supported;
     private long refreshedNanos = System.nanoTime();
 
     /**
@@ -123,26 +121,10 @@ final class RemoteGroupInterest {
         return since != null && message.createdNanos() - since >= 0;
     }
 
-    /** Whether the group's version had the RPC at the last refresh. A refused RPC closes its connection. */
-    boolean isSupported() {
-        return supported;
-    }
-
     private void refresh() throws InterruptedException {
         refreshedNanos = System.nanoTime();
-        try {
-            rpc.call(new InterestRequest(localGroup, epoch, version))
-                    .ifPresentOrElse(this::apply, this::forwardEverything);
-            supported = true;
-            freshUntilNanos = refreshedNanos + AGE_NANOS_MAX;
-        } catch (SynapException e) {
-            if (e.code() != ErrorCode.NOT_SUPPORTED) {
-                throw e;
-            }
-            // The group runs a version without this RPC.
-            supported = false;
-            forwardEverything();
-        }
+        rpc.call(new InterestRequest(localGroup, epoch, version)).ifPresentOrElse(this::apply, this::forwardEverything);
+        freshUntilNanos = refreshedNanos + AGE_NANOS_MAX;
     }
 
     private void forwardEverything() {

@@ -172,10 +172,7 @@ final class QueueDeadLetterHandlers {
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 
-    /**
-     * Removes messages in any state, or with {@code dead_ids} only dead letters. Those have a field of their own, so that
-     * an earlier version refuses the request. It would ignore a flag beside {@code ids}, and remove live messages.
-     */
+    /** Removes messages in any state, or with {@code dead_ids} only dead letters. */
     private void remove(CommandCall call) {
         adapter.readQueue(call);
         JsonObjectReader fields = call.payload();

@@ -26,7 +26,6 @@ import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ConnectedConsumer;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WaitingReceive;
@@ -97,9 +96,7 @@ public final class QueueService {
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
-            if (!raisesFeatureLevelInVain(queue, setting, value)) {
-                writer.putByte(setting.code()).putLong(value);
-            }
+            writer.putByte(setting.code()).putLong(value);
         });
         if (mode != ConfigureMode.UPDATE && !exists(queue)) {
             RetainedHeapLimit.check();
@@ -108,25 +105,6 @@ public final class QueueService {
             }
         }
         return executeOperation(ShardAccessor.noSink());
-    }
-
-    /**
-     * Whether a change only repeats the default of a delivery limit, before the feature level of those. Clients send back
-     * all settings that they have read, which must also work during a rolling upgrade.
-     */
-    private boolean raisesFeatureLevelInVain(NativeRange name, QueueSetting setting, long value) {
-        if (!setting.isDeliveryLimit()
-                || value != setting.defaultValue()
-                || access.hasFeatureLevel(FeatureLevel.QUEUE_LIMITS)) {
-            return false;
-        }
-        // The stored level can lag behind the first use of a limit.
-        try {
-            Queue queue = openQueue(name);
-            return queue == null || queue.setting(setting) == value;
-        } finally {
-            access.close();
-        }
     }
 
     /** Pauses or resumes deliveries. */
@@ -205,9 +183,7 @@ public final class QueueService {
         boolean lacksCapacity =
                 outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
         if (lacksCapacity && mayExceedCapacity(operation)) {
-            // Retries with the flag that lets the queue exceed its limits. Logging this flag raises a standalone
-            // server's feature level (the log format version that a reader must support), so the first attempt omits
-            // it.
+            // Retries with the flag that lets the queue exceed its limits.
             EncodedOperation.allowOvershoot(operation);
             outcome = access.write(operation, ShardAccessor.noSink());
             access.transaction().noteQueueOvershoot();
@@ -228,7 +204,6 @@ public final class QueueService {
      */
     private boolean mayExceedCapacity(long operation) {
         return access.transaction().hasEarlierCommandWritten()
-                && access.mayUseFeatureLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
                 && !InternalQueues.isInternal(RawMemory.toArray(
                         EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }

@@ -14,7 +14,6 @@ import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
 import io.synap.protocol.oplog.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.RestrictionException;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
@@ -90,11 +89,9 @@ public final class SharedGroupService {
                 && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid. This
-        // needs a higher feature level (log format version). Groups of Redis clients skip it, because those acknowledge
-        // by id and not by receipt.
-        boolean continuesDeliveryNumbers =
-                !config.equals(redisGroupConfig()) && access.mayUseFeatureLevel(FeatureLevel.CONTINUED_DELIVERIES);
+        // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid. Groups
+        // of Redis clients skip it, because those acknowledge by id and not by receipt.
+        boolean continuesDeliveryNumbers = !config.equals(redisGroupConfig());
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
                 validatedName(group),

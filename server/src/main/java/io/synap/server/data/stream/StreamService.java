@@ -124,7 +124,7 @@ public final class StreamService {
 
     private boolean mustCompactExisting(NativeRange room, Settings requested) {
         try {
-            return RoomCompactionRules.mustCompactExisting(access, lockAndFindRoom(room), requested);
+            return RoomCompactionRules.mustCompactExisting(lockAndFindRoom(room), requested);
         } finally {
             unlock();
         }

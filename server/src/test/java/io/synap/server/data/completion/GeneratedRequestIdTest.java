@@ -39,7 +39,6 @@ final class GeneratedRequestIdTest {
         cluster.close();
     }
 
-    /** The row with the header 7 is what a follower of version 1.1 forwards. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         websocket | 'request_id':'7','generated_id':true,  |                   |   |

@@ -206,17 +206,6 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void allMessagesAreForwardedIfRemoteServerVersionCannotListItsSubscriptions() throws Exception {
-        assertThat(forwardedChannels(false, "news")).isEmpty();
-
-        failure = ErrorCode.NOT_SUPPORTED;
-        assertThat(forwardedChannels(false, "news")).containsExactly("news");
-
-        failure = null;
-        assertThat(forwardedChannels(true, "news")).isEmpty();
-    }
-
-    @Test
     void failureToFetchRemoteSubscriptionsThrowsInsteadOfDroppingMessages() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
 

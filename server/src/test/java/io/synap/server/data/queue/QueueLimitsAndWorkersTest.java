@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.SteppedClock;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.ServerInternals;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
@@ -14,7 +13,6 @@ import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +27,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The limits across workers, and the list of workers, on each transport of a server whose clock the test moves. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -45,13 +42,9 @@ final class QueueLimitsAndWorkersTest {
 
     @BeforeAll
     void start() throws IOException {
-        server = start("persistence.enabled=false");
-    }
-
-    private TestServer start(String persistence) throws IOException {
-        List<String> settings =
-                List.of(persistence, "http.port=0", "resp.port=0", "metrics.host=false", "server.event_loops=4");
-        return TestServer.of(ServerInternals.startWithEngineClock(SynapConfig.load(null, Map.of(), settings), clock));
+        List<String> settings = List.of(
+                "persistence.enabled=false", "http.port=0", "resp.port=0", "metrics.host=false", "server.event_loops=4");
+        server = TestServer.of(ServerInternals.startWithEngineClock(SynapConfig.load(null, Map.of(), settings), clock));
     }
 
     @BeforeEach
@@ -253,22 +246,5 @@ final class QueueLimitsAndWorkersTest {
         clock.advance(Duration.ofMillis(9_250));
         Eventually.until(() -> stats().path("ready").asInt() == 1);
         assertThat(stats().path("oldest_ready_age_ms").asInt()).isEqualTo(250);
-    }
-
-    @Test
-    void defaultValuesOfTheLimitsDoNotRaiseTheFeatureLevel(@TempDir Path folder) throws IOException {
-        try (TestServer single = start("persistence.dir=" + folder)) {
-            assertThat(single.redis("QCREATE", "q", "INFLIGHTMAX", "0", "RATEMAX", "0", "RATEPERIOD", "1000"))
-                    .isEqualTo("OK");
-            // A later, lower level shows that no raise is still on its way.
-            single.redis("HSET", "h", "f", "v");
-            Eventually.until(() -> single.node().featureLevel().allows(2));
-            assertThat(single.node().featureLevel().get()).isLessThan(FeatureLevel.QUEUE_LIMITS);
-            single.redis("QCREATE", "q", "RATEMAX", "1");
-            single.redis("QCREATE", "q", "RATEMAX", "0");
-            assertThat(single.ask("GET /api/v1/queues/q").findPath("rate_max").asText())
-                    .isEqualTo("0");
-            Eventually.until(() -> single.node().featureLevel().allows(FeatureLevel.QUEUE_LIMITS));
-        }
     }
 }

@@ -8,7 +8,6 @@ import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.StreamOperationCodec;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestCluster;
@@ -81,7 +80,6 @@ public final class SmallSealedRooms {
         Shard shard = node.engine().shard(TestCluster.shardOf(name));
         ShardAccessor access = node.newAccessor();
         OperationWriter writer = new OperationWriter();
-        node.featureLevel().use(FeatureLevel.SMALL_ROOM_HISTORY, node.leaderTracker() != null);
         access.refreshClockAndBudget();
         shard.lock();
         try {

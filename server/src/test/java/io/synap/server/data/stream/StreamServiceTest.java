@@ -144,7 +144,7 @@ final class StreamServiceTest {
             var _ = streams.append(ShardAccessor.noSink());
         }
         Settings compacted = new Settings(null, null, null, true);
-        // Below feature level 8, the operation that enables compaction spares the existing events.
+        // An old log can have an operation that enables compaction and spares the existing events.
         Configure sparing = new Configure(Bytes.utf8("r"), Mode.UPDATE, compacted);
         var _ = access.write(StreamOperationCodec.write(sparing, new OperationWriter()), ShardAccessor.noSink());
 
