@@ -31,7 +31,10 @@ public enum QueueSetting {
     BACKOFF_MAX_MILLIS(11, 60_000, 0, QueueSetting.MILLIS_MAX),
     /** Every Nth delivery takes the oldest message of the lowest priority; 0 for never. */
     FAIRNESS_EVERY(12, 32, 0, Integer.MAX_VALUE),
-    /** The maximum number of dead letters; the oldest are removed first. 0 keeps none. */
+    /**
+     * The maximum number of dead letters; the oldest are removed first. 0 keeps none. Only old logs rely on this default,
+     * because the server gives each queue a value when it creates it.
+     */
     DEAD_LETTERS_MAX(13, 100_000, 0, Integer.MAX_VALUE),
     /** The dead-letter retention; 0 for no limit. */
     DEAD_LETTER_RETENTION_MILLIS(14, 0, 0, QueueSetting.MILLIS_MAX),

@@ -16,12 +16,16 @@ import io.synap.protocol.command.FieldSchema;
 
 /** The argument and result fields that queue commands and consumer group commands share. Immutable. */
 public final class DeliveryFields {
+    /** The value of {@link #DEAD_LETTERS_MAX} that means no limit, because 0 keeps none. */
+    public static final int DEAD_LETTERS_UNLIMITED = Integer.MAX_VALUE;
+
     // Arguments.
     public static final Field FORCE = flag("force", "Delete it although it is internal.");
     public static final Field DEAD_LETTERS_MAX = integer(
                     "dead_letters_max",
-                    "The maximum number of dead letters; the oldest are removed first. With 0 none is kept.")
-            .range(0, Integer.MAX_VALUE);
+                    "The maximum number of dead letters; the oldest are removed first. With 0 none is kept."
+                            + " The default, " + DEAD_LETTERS_UNLIMITED + ", means no limit.")
+            .range(0, DEAD_LETTERS_UNLIMITED);
     public static final Field CONSUMER = string("consumer", "The name of the consumer.");
     public static final Field NO_ACK = flag("no_ack", "Count it as acknowledged when it is delivered.");
     public static final Field RECEIPT =

@@ -22,6 +22,7 @@ import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
@@ -91,6 +92,19 @@ public final class QueueService {
         QueueArgumentValidator.check(
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue name must have 1 to 512 bytes");
+        if (mode != ConfigureMode.EITHER) {
+            return createOrUpdate(queue, mode, changes);
+        }
+        // Only a creation may carry defaults, so the mode is chosen here. The loop repeats only if another client has
+        // created or deleted the queue in between.
+        OperationOutcome outcome;
+        do {
+            outcome = createOrUpdate(queue, exists(queue) ? ConfigureMode.UPDATE : ConfigureMode.CREATE, changes);
+        } while (outcome.rejection() == ErrorCode.QUEUE_EXISTS || outcome.rejection() == ErrorCode.QUEUE_NOT_FOUND);
+        return outcome;
+    }
+
+    private OperationOutcome createOrUpdate(NativeRange queue, ConfigureMode mode, Map<QueueSetting, Long> changes) {
         begin(OperationType.QUEUE_CONFIGURE, queue);
         // CONTINUES_IDS makes a queue that was deleted and is recreated continue its message IDs.
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
@@ -98,7 +112,11 @@ public final class QueueService {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
             writer.putByte(setting.code()).putLong(value);
         });
-        if (mode != ConfigureMode.UPDATE && !exists(queue)) {
+        if (mode == ConfigureMode.CREATE && !changes.containsKey(QueueSetting.DEAD_LETTERS_MAX)) {
+            // The engine's default is a limit, and cannot change, because the replay of old logs depends on it.
+            writer.putByte(QueueSetting.DEAD_LETTERS_MAX.code()).putLong(DeliveryFields.DEAD_LETTERS_UNLIMITED);
+        }
+        if (mode == ConfigureMode.CREATE && !exists(queue)) {
             RetainedHeapLimit.check();
             if (access.queueCount() >= limits.queuesMax()) {
                 throw LimitHitCounter.QUEUES.recordRefusal(new SynapException(ErrorCode.LIMIT_REACHED));

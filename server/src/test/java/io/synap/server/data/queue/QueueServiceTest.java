@@ -172,7 +172,10 @@ final class QueueServiceTest {
         QueueOperation.Message later =
                 new QueueOperation.Message(bytes("later"), -1, 500, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
         List<QueueOperation> operations = List.of(
-                new QueueOperation.Configure(queue, ConfigureMode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L)),
+                new QueueOperation.Configure(
+                        queue,
+                        ConfigureMode.CREATE,
+                        Map.of(QueueSetting.MAX_DELIVERIES, 2L, QueueSetting.DEAD_LETTERS_MAX, 2_147_483_647L)),
                 new QueueOperation.Publish(
                         queue, List.of(message("plain"), rich, later, plain, plain, plain, plain, plain)),
                 new QueueOperation.Receive(queue, bytes("worker"), 6, 9_000, false),

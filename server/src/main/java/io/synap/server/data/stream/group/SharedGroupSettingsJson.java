@@ -17,8 +17,6 @@ final class SharedGroupSettingsJson {
     private static final int BACKOFF_MIN_MILLIS_DEFAULT = 1_000;
     private static final int BACKOFF_MAX_MILLIS_DEFAULT = 60_000;
 
-    private static final int DEAD_LETTERS_MAX = 100_000;
-
     private SharedGroupSettingsJson() {}
 
     /** The settings of a new group: leases, three retries, dead letters. */
@@ -29,7 +27,7 @@ final class SharedGroupSettingsJson {
                 BACKOFF_MIN_MILLIS_DEFAULT,
                 BACKOFF_MAX_MILLIS_DEFAULT,
                 /* retainsUnprocessed= */ true,
-                DEAD_LETTERS_MAX,
+                DeliveryFields.DEAD_LETTERS_UNLIMITED,
                 pendingMax);
     }
 
@@ -43,12 +41,24 @@ final class SharedGroupSettingsJson {
                 fields.has(SharedGroupDescriptors.PROTECTS_EVENTS)
                         ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
                         : current.retainsUnprocessed(),
-                (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, current.deadLettersMax()),
+                (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, deadLettersMaxIfOmitted(fields, current)),
                 (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, current.pendingMax(), Integer.MAX_VALUE));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
             throw JsonObjectReader.invalid("'backoff_min_ms' exceeds 'backoff_max_ms'");
         }
         return config;
+    }
+
+    /**
+     * A group of Redis clients keeps no dead letters, because none of its deliveries can fail. It keeps all as soon as it
+     * gets a lease or a limit of deliveries.
+     */
+    private static int deadLettersMaxIfOmitted(JsonObjectReader fields, Config current) {
+        boolean isRedisGroup =
+                current.leaseMillis() == 0 && current.deliveriesMax() == 0 && current.deadLettersMax() == 0;
+        boolean deliveriesCanFail = setting(fields, SharedGroupDescriptors.LEASE_MS, 0) > 0
+                || setting(fields, SharedGroupDescriptors.MAX_DELIVERIES, 0) > 0;
+        return isRedisGroup && deliveriesCanFail ? DeliveryFields.DEAD_LETTERS_UNLIMITED : current.deadLettersMax();
     }
 
     private static long setting(JsonObjectReader fields, Field field, long current) {

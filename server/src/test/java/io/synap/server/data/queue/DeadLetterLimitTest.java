@@ -1,0 +1,117 @@
+package io.synap.server.data.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.testkit.TestServer;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Queues and shared groups drop dead letters only if a user has set {@code dead_letters_max}. */
+@Timeout(120)
+final class DeadLetterLimitTest {
+    private static final int BATCH = 1_000;
+    private static final int BATCHES = 101;
+
+    private static TestServer server;
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = TestServer.start("persistence.enabled=false", "http.port=0", "resp.port=0");
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static JsonNode ask(String method, String path, String body) {
+        JsonNode reply = server.ask(method + " /api/v1" + path + " " + body.replace('\'', '"'));
+        assertThat(reply.isMissingNode() || reply.has("http_status"))
+                .as("%s %s: %s", method, path, reply)
+                .isFalse();
+        return reply;
+    }
+
+    private static int number(String path, String field) {
+        return ask("GET", path, "").findPath(field).asInt(-1);
+    }
+
+    @Test
+    void queueKeepsAllDeadLettersByDefault() {
+        server.redis("QCREATE", "all", "MAXLEN", "" + BATCH, "OVERFLOW", "drop-oldest");
+        List<String> publish = new ArrayList<>(List.of("QMPUBLISH", "all", "COUNT", "" + BATCH));
+        publish.addAll(Collections.nCopies(BATCH, "m"));
+
+        for (int i = 0; i <= BATCHES; i++) {
+            server.redis(publish.toArray(String[]::new));
+        }
+
+        assertThat(number("/queues/all", "dead_letters")).isEqualTo(BATCHES * BATCH);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        put    | PUT  | /queues/put | {}
+        either | POST | /command    | {'command':'queue.create','payload':{'queue':'either'}}
+        only   | POST | /command    | {'command':'queue.create','payload':{'queue':'only','nx':true}}
+        """)
+    void queueIsCreatedWithoutALimit(String queue, String method, String path, String body) {
+        ask(method, path, body);
+
+        assertThat(number("/queues/" + queue, "dead_letters_max")).isEqualTo(Integer.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/queues/limited", "/streams/limited/groups/g"})
+    void limitSurvivesADeclarationThatOmitsIt(String path) {
+        ask("PUT", "/streams/limited", "{}");
+        ask("PUT", path, "{'dead_letters_max':0}");
+
+        ask("PUT", path, "{'lease_ms':5000}");
+
+        assertThat(number(path, "dead_letters_max")).isZero();
+    }
+
+    @Test
+    void sharedGroupKeepsAllDeadLettersByDefault() {
+        ask("PUT", "/streams/all", "{}");
+        ask("PUT", "/streams/all/groups/g", "{}");
+        String events = "{'events':[" + String.join(",", Collections.nCopies(BATCH, "{'data':1}")) + "]}";
+
+        for (int i = 0; i < BATCHES; i++) {
+            ask("POST", "/streams/all/events", events);
+            receiveAndReject("/streams/all/groups/g");
+        }
+
+        assertThat(number("/streams/all/groups/g", "dead_letters")).isEqualTo(BATCHES * BATCH);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease_ms", "max_deliveries"})
+    void redisGroupKeepsDeadLettersOnceItsDeliveriesCanFail(String setting) {
+        String group = "/streams/" + setting + "/groups/g";
+        server.redis("XADD", setting, "*", "data", "1");
+        server.redis("XGROUP", "CREATE", setting, "g", "0");
+
+        ask("PUT", group, "{'" + setting + "':60000}");
+        receiveAndReject(group);
+
+        assertThat(number(group, "dead_letters")).isOne();
+    }
+
+    private static void receiveAndReject(String group) {
+        List<String> receipts = ask("POST", group + "/receive", "{'consumer':'c','limit':" + BATCH + "}")
+                .findValuesAsText("receipt");
+        ask("POST", group + "/reject", "{'receipts':['" + String.join("','", receipts) + "']}");
+    }
+}
