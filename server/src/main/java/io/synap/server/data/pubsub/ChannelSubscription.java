@@ -53,8 +53,8 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private long gapSequence;
 
     /**
-     * The sequence number of the first message after an unreported interruption, that is, a failover or a lost
-     * connection to the leader, during which messages may have been lost; negative for none.
+     * The sequence number of the first message after an unreported {@linkplain #onInterrupted interruption}; negative
+     * for none.
      */
     private long interruptionSequence = -1;
 

@@ -143,6 +143,14 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         link.close();
     }
 
+    /** Like {@link #onMessagesDropped}, except after a failover, which the member notices itself. */
+    @Override
+    public void onInterrupted(boolean byFailover) {
+        if (!byFailover) {
+            link.close();
+        }
+    }
+
     @Override
     public EventExecutor loop() {
         return loop;

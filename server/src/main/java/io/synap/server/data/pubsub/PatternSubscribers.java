@@ -89,6 +89,14 @@ final class PatternSubscribers {
         return result;
     }
 
+    /** Adds the subscribers on an event loop, including those in queue groups. Must be called on that loop. */
+    void collectAllOnLoop(PubSubDispatcher dispatcher, Set<PubSubSubscriberState> result) {
+        result.addAll(subscribersOnLoop(dispatcher, ""));
+        for (PubSubQueueGroup group : groups()) {
+            result.addAll(subscribersOnLoop(dispatcher, group.name()));
+        }
+    }
+
     private LoopPatternSubscriptions getOrCreateOnLoop(PubSubDispatcher dispatcher) {
         LoopPatternSubscriptions existing = onLoop(dispatcher);
         if (existing != null) {

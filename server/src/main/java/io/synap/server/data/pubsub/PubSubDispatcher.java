@@ -8,6 +8,7 @@ import io.synap.server.core.socket.FanOutBudget;
 import io.synap.server.core.socket.SlicedWorkQueue;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -18,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,11 +108,14 @@ public final class PubSubDispatcher {
     private volatile boolean gapForAll;
 
     /**
-     * A failover or a lost connection to the leader, during which messages may have been lost.
+     * A point at which messages may have been lost: a failover, a lost connection to the leader, or a drop between shard
+     * groups.
      *
      * @param lastId the ID of the last message before it
+     * @param affected selects the subscribers of an event loop that are told; it runs on that loop
      */
-    private record Interruption(long lastId, boolean byFailover) {}
+    record Interruption(
+            long lastId, boolean byFailover, Function<PubSubDispatcher, Collection<PubSubSubscriberState>> affected) {}
 
     private final ConcurrentLinkedQueue<Interruption> interruptions = new ConcurrentLinkedQueue<>();
 
@@ -168,6 +173,11 @@ public final class PubSubDispatcher {
 
     PubSubSubscriberState getOrCreateState(PubSubSubscriber subscriber) {
         return subscriberStates.computeIfAbsent(subscriber, key -> new PubSubSubscriberState(key, this));
+    }
+
+    /** Returns a copy of the subscribers of this loop. */
+    List<PubSubSubscriberState> subscribers() {
+        return List.copyOf(subscriberStates.values());
     }
 
     /** Delivers the pending broadcasts of a subscriber before its turn. */
@@ -514,18 +524,19 @@ public final class PubSubDispatcher {
         }
     }
 
-    /** Reports an interruption to all subscribers, between the messages up to this ID and later ones. Thread-safe. */
-    void enqueueInterruption(long lastId, boolean byFailover) {
-        interruptions.add(new Interruption(lastId, byFailover));
+    /** Reports an interruption, between the messages up to its ID and later ones. Thread-safe. */
+    void enqueueInterruption(Interruption interruption) {
+        interruptions.add(interruption);
         executor.execute(drainTask);
     }
 
-    /** Notifies all subscribers of the interruptions that precede the message with this ID. */
+    /** Reports the interruptions that precede the message with this ID. */
     private void reportInterruptions(long nextId) {
         while (!interruptions.isEmpty() && interruptions.element().lastId < nextId) {
-            boolean byFailover = interruptions.remove().byFailover;
-            List.copyOf(subscriberStates.values())
-                    .forEach(state -> state.reportGap(subscriber -> subscriber.onInterrupted(byFailover)));
+            Interruption interruption = interruptions.remove();
+            for (PubSubSubscriberState state : interruption.affected.apply(this)) {
+                state.reportGap(subscriber -> subscriber.onInterrupted(interruption.byFailover));
+            }
         }
     }
 

@@ -29,13 +29,16 @@ final class PubSubRpcs {
      *
      * @param hasGrants whether the batch is resent in response to a request for grants
      * @param grants the indexes of the messages that each queue group may receive
+     * @param dropped the channels of earlier messages that the sender has dropped; an empty list stands for all channels.
+     *     Version 1.2 ignores this field
      */
     record ForwardedBatch(
             long senderId,
             long sequence,
             boolean hasGrants,
             Map<String, BitSet> grants,
-            List<ForwardedPubSubMessage> messages) {}
+            List<ForwardedPubSubMessage> messages,
+            Optional<List<ChannelPattern>> dropped) {}
 
     /**
      * The response to a batch.
@@ -76,6 +79,7 @@ final class PubSubRpcs {
             RpcCodec.of((out, message) -> message.writeTo(out), in -> ForwardedPubSubMessage.read(in, /* id= */ 0));
     private static final RpcCodec<ChannelPattern> PATTERN =
             RpcCodec.of((out, pattern) -> pattern.writeTo(out), ChannelPattern::read);
+    private static final RpcCodec<List<ChannelPattern>> CHANNELS = PATTERN.list();
     private static final RpcCodec<List<InterestEntry>> ENTRIES =
             fields(InterestEntry.class, PATTERN, INT64).list();
 
@@ -83,7 +87,7 @@ final class PubSubRpcs {
             "messages",
             Effect.WRITE,
             Idempotence.DEDUPLICATED_IN_TERM,
-            fields(ForwardedBatch.class, INT64, INT64, BOOLEAN, INDEXES, MESSAGE.list()),
+            fields(ForwardedBatch.class, INT64, INT64, BOOLEAN, INDEXES, MESSAGE.list(), CHANNELS.optional()),
             fields(BatchResponse.class, INDEXES, INT32.untilEnd()));
 
     /** Returns no update if the receiver has too many patterns to list, and so needs every message. */

@@ -14,15 +14,20 @@ import io.synap.server.core.topology.RedisClusterAddress;
 import io.synap.server.core.value.UntypedNumbers;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -306,10 +311,37 @@ public final class PubSubService {
         }
     }
 
-    /** Tells all subscribers that messages may have been lost while this node had no connection to a leader. */
+    /** Tells all subscribers that messages may have been lost in a failover, or on the way to this node. */
     void notifyInterrupted(boolean byFailover) {
-        long lastId = lastMessageId.get();
-        dispatchers.forEach(dispatcher -> dispatcher.enqueueInterruption(lastId, byFailover));
+        notifyInterrupted(byFailover, PubSubDispatcher::subscribers);
+    }
+
+    /**
+     * Tells the subscribers of these channels that another shard group has dropped messages for them.
+     *
+     * @param channels empty for all channels
+     */
+    void notifyDroppedByOtherGroup(List<ChannelPattern> channels) {
+        if (channels.isEmpty()) {
+            notifyInterrupted(/* byFailover= */ false);
+            return;
+        }
+        Set<PatternSubscribers> patterns = new HashSet<>();
+        for (ChannelPattern channel : channels) {
+            boolean sharded = channel.kind() == ChannelPattern.Kind.SHARD_CHANNEL;
+            Collections.addAll(patterns, findSubscribers(channel.bytes(), sharded).patterns());
+        }
+        notifyInterrupted(/* byFailover= */ false, dispatcher -> {
+            Set<PubSubSubscriberState> affected = new HashSet<>();
+            patterns.forEach(pattern -> pattern.collectAllOnLoop(dispatcher, affected));
+            return affected;
+        });
+    }
+
+    private void notifyInterrupted(
+            boolean byFailover, Function<PubSubDispatcher, Collection<PubSubSubscriberState>> affected) {
+        var interruption = new PubSubDispatcher.Interruption(lastMessageId.get(), byFailover, affected);
+        dispatchers.forEach(dispatcher -> dispatcher.enqueueInterruption(interruption));
     }
 
     // Messages

@@ -4,6 +4,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.rpc.NoBody;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.pubsub.PubSubRpcs.BatchResponse;
 import io.synap.server.data.pubsub.PubSubRpcs.ForwardedBatch;
@@ -35,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * <p>A queue group, in which only one subscriber receives each message, can span shard groups. A leader with matching
  * queue groups therefore does not deliver a batch at once, but asks the sender for permission. The sender
  * <em>grants</em> each message at most once for each queue group, and resends the batch with the grants.
+ *
+ * <p>Subscribers get a gap for the messages that a sender has dropped. A sender that fails cannot report the messages in
+ * its outbox, so each member also reports a gap when it sees that another group's leader was replaced or restarted.
  */
 public final class PubSubShardGroupBridge {
 
@@ -45,6 +49,9 @@ public final class PubSubShardGroupBridge {
     private final ShardGroupRpcClient rpcClient;
     private final ShardGroupTopology topology;
     private final Map<Integer, PubSubShardGroupOutbox> outboxes = new ConcurrentHashMap<>();
+
+    /** The token of each other group's last known leader. Every process has its own token. */
+    private final Map<Integer, String> leaderTokens = new ConcurrentHashMap<>();
 
     /** The number of unsent invalidations for each shard group. */
     private final Map<Integer, AtomicInteger> invalidations = new ConcurrentHashMap<>();
@@ -83,7 +90,15 @@ public final class PubSubShardGroupBridge {
             bridge.awaitSubscribers();
             return SubscriptionReport.of(pubSub, request);
         });
+        bridge.topology.addLeaderListener(bridge::onLeaderOfOtherGroup);
         pubSub.setBridge(bridge);
+    }
+
+    private void onLeaderOfOtherGroup(LeaderTracker.Server leader) {
+        String previous = leaderTokens.put(leader.group(), leader.token());
+        if (previous != null && !previous.equals(leader.token())) {
+            pubSub.notifyInterrupted(/* byFailover= */ true);
+        }
     }
 
     /**
@@ -179,6 +194,7 @@ public final class PubSubShardGroupBridge {
         if (batch.sequence() <= lastBatchBySender.getOrDefault(batch.senderId(), 0L)) {
             return new BatchResponse(Map.of(), List.of());
         }
+        batch.dropped().ifPresent(pubSub::notifyDroppedByOtherGroup);
         Map<String, BitSet> requested = new HashMap<>();
         List<RoutedPubSubMessage> deliveries = new ArrayList<>();
         for (int next = 0; next < batch.messages().size(); next++) {

@@ -9,11 +9,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,20 +26,22 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Delivery is at most once. A batch with an unknown outcome is retried only at the same leader, because subscribers
  * outlive a failover, and the leader's record of delivered batches does not.
+ *
+ * <p>Messages are dropped if the queue is full, if they have waited too long, or if their batch fails. The group is told
+ * their channels before it gets any later message, and reports a gap to the subscribers of those channels.
  */
 final class PubSubShardGroupOutbox {
-    /** Maximum size of the queue; above it, messages are dropped. */
+    /** Maximum size of the queue; above it, the oldest messages are dropped. */
     static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupOutbox.class);
-    private static final int MESSAGES_MAX = 500_000;
     private static final int BATCH_BYTES = 512 << 10;
     private static final int BATCH_MESSAGES_MAX = 4_096;
 
     /** The RPC retry timeout, and the age at which a queued message is dropped. It is longer than an election takes. */
     private static final long WAIT_MILLIS_MAX = 5_000;
 
-    private static final long IDLE_MILLIS = 1_000;
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * After this time without a batch, a refresh precedes the next one. It finds the current leader, whereas a batch on
@@ -58,23 +58,10 @@ final class PubSubShardGroupOutbox {
     /** Nor do they wait for this long after a failed batch. It exceeds the time in which the next one stalls. */
     private static final long FAILURE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** A sentinel that ends the linger wait. It is never sent. */
-    private static final ForwardedPubSubMessage WAKE_UP = new ForwardedPubSubMessage(
-            new PubSubMessage(
-                    new byte[0],
-                    new byte[0],
-                    /* jsonString= */ false,
-                    Map.of(),
-                    /* id= */ 0,
-                    /* timeMillis= */ 0,
-                    /* subject= */ null),
-            /* sharded= */ false);
-
     private final PubSubService pubSub;
     private final ShardGroupRpcClient rpcClient;
     private final int group;
-    private final BlockingQueue<ForwardedPubSubMessage> queue = new LinkedBlockingQueue<>(MESSAGES_MAX);
-    private final AtomicLong queuedBytes = new AtomicLong();
+    private final ForwardingQueue queue = new ForwardingQueue(BYTES_MAX);
     private final AtomicBoolean interestOutdated = new AtomicBoolean(true);
 
     /** Together with the batch sequence, this ID lets the receiver ignore duplicate and late batches. */
@@ -87,6 +74,7 @@ final class PubSubShardGroupOutbox {
     private volatile long backoffUntilNanos = System.nanoTime();
 
     // Confined to the sender thread.
+    private final DroppedChannels unreported = new DroppedChannels();
     private long lastBatchSequence;
     private long lastBatchNanos = System.nanoTime();
     /** Whether the last batch succeeded. Only the first of consecutive failures is logged. */
@@ -104,8 +92,7 @@ final class PubSubShardGroupOutbox {
     /** Marks the copy of the group's interest as stale, and wakes the sender thread. */
     void invalidateInterest() {
         if (!interestOutdated.getAndSet(true)) {
-            // A failed offer is harmless: the sender does not linger while the queue is full.
-            var _ = queue.offer(WAKE_UP);
+            queue.wakeUp();
         }
     }
 
@@ -127,13 +114,8 @@ final class PubSubShardGroupOutbox {
     }
 
     void offer(ForwardedPubSubMessage message) {
-        int size = message.message().size();
-        long before = queuedBytes.getAndAdd(size);
-        // An empty queue accepts a message of any size.
-        boolean fits = before == 0 || before + size <= BYTES_MAX;
-        if (!fits || !queue.offer(message)) {
-            queuedBytes.addAndGet(-size);
-            message.reportReceivers(group, 0);
+        for (ForwardedPubSubMessage dropped : queue.add(message)) {
+            dropped.reportReceivers(group, 0);
             pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
         }
     }
@@ -144,17 +126,18 @@ final class PubSubShardGroupOutbox {
             List<ForwardedPubSubMessage> dequeued = nextBatch();
             List<ForwardedPubSubMessage> batch = dequeued;
             try {
-                if (!batch.isEmpty()) {
+                if (!batch.isEmpty() || !unreported.isEmpty()) {
                     sendingSinceNanos = System.nanoTime();
                     sending = true;
                     boolean wasIdle = System.nanoTime() - lastBatchNanos > LEADER_CHECK_NANOS;
-                    batch = interest.filterSubscribed(batch, takeInvalidation() || wasIdle);
+                    batch = interest.filterSubscribed(batch, takeInvalidation() || wasIdle || !reachable);
+                    reportDropped();
                     send(batch);
                     lastBatchNanos = System.nanoTime();
                     reachable = true;
                 }
             } catch (RuntimeException e) {
-                pubSub.countDropped(MessageDropReason.OTHER_GROUP, batch.size());
+                batch.forEach(this::drop);
                 if (reachable) {
                     LOG.warn("published messages do not reach group {}: {}", group, e.getMessage());
                 }
@@ -166,34 +149,49 @@ final class PubSubShardGroupOutbox {
         }
     }
 
+    private void drop(ForwardedPubSubMessage message) {
+        unreported.add(message);
+        pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
+    }
+
     /** Collects the next batch, and drops messages older than {@link #WAIT_MILLIS_MAX}. The batch can be empty. */
     private List<ForwardedPubSubMessage> nextBatch() throws InterruptedException {
+        ForwardedPubSubMessage next = queue.pollFirst(IDLE_NANOS, unreported);
+        long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
+        while (next != null && next.createdNanos() - oldestNanos < 0) {
+            drop(next);
+            next = queue.pollFirst(0, unreported);
+        }
         List<ForwardedPubSubMessage> batch = new ArrayList<>();
         long batchBytes = 0;
-        boolean isUrgent = false;
-        ForwardedPubSubMessage next = queue.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
-        long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
+        boolean isUrgent = !unreported.isEmpty();
         while (next != null) {
-            if (!next.equals(WAKE_UP)) {
-                int size = next.message().size();
-                queuedBytes.addAndGet(-size);
-                if (next.createdNanos() - oldestNanos < 0) {
-                    pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
-                } else {
-                    batch.add(next);
-                    batchBytes += size;
-                    isUrgent = isUrgent || next.isAwaited(group) || interest.hasSubscriber(next);
-                }
-            }
+            batch.add(next);
+            batchBytes += next.message().size();
+            isUrgent = isUrgent || next.isAwaited(group) || interest.hasSubscriber(next);
             // Wait for more messages only while none in the batch has a known subscriber or a waiting publisher, and no
-            // refresh is due.
-            long lingerNanos = isUrgent || batch.isEmpty() || interestOutdated.get()
+            // refresh or gap is due.
+            long lingerNanos = isUrgent || interestOutdated.get()
                     ? 0
                     : batch.getFirst().createdNanos() + LINGER_NANOS_MAX - System.nanoTime();
             boolean isFull = batchBytes >= BATCH_BYTES || batch.size() >= BATCH_MESSAGES_MAX;
-            next = isFull ? null : queue.poll(lingerNanos, TimeUnit.NANOSECONDS);
+            next = isFull ? null : queue.pollNext(lingerNanos);
         }
         return batch;
+    }
+
+    /** Sends the channels of the dropped messages, in a batch without messages. After a failure they are sent again. */
+    private void reportDropped() throws InterruptedException {
+        if (!unreported.isEmpty()) {
+            var _ = call(new ForwardedBatch(
+                    senderId,
+                    ++lastBatchSequence,
+                    /* hasGrants= */ false,
+                    Map.of(),
+                    List.of(),
+                    Optional.of(unreported.toList())));
+            unreported.clear();
+        }
     }
 
     /**
@@ -229,8 +227,16 @@ final class PubSubShardGroupOutbox {
     private BatchResponse callWithBatch(
             List<ForwardedPubSubMessage> batch, long batchSequence, @Nullable Map<String, BitSet> granted)
             throws InterruptedException {
-        ForwardedBatch request = new ForwardedBatch(
-                senderId, batchSequence, granted != null, granted == null ? Map.of() : granted, batch);
+        return call(new ForwardedBatch(
+                senderId,
+                batchSequence,
+                granted != null,
+                granted == null ? Map.of() : granted,
+                batch,
+                Optional.empty()));
+    }
+
+    private BatchResponse call(ForwardedBatch request) throws InterruptedException {
         return rpcClient.callWithRetry(() -> group, WAIT_MILLIS_MAX, PubSubRpcs.MESSAGES, () -> request);
     }
 }

@@ -23,7 +23,10 @@ public interface PubSubSubscriber {
     /** Reports that messages before the next one were dropped. */
     default void onMessagesDropped() {}
 
-    /** Reports that this member had no connection to a leader, so messages before the next one may have been lost. */
+    /**
+     * Reports that messages before the next one may have been lost on their way to this member: in a failover, without a
+     * connection to the leader, or between shard groups.
+     */
     default void onInterrupted(boolean byFailover) {}
 
     /**

@@ -364,6 +364,38 @@ class PubSubRelayTest {
     }
 
     @Test
+    void dropInAnotherShardGroupIsReportedBetweenTheMessagesToAffectedSubscribersOnAllMembers() {
+        List<Reader> affected = List.of(new Reader(0), new Reader(0, "*", "g"));
+        Reader onFollower = new Reader(1);
+        List<Reader> unaffected = List.of(new Reader(0, "sport", null), new Reader(2, "sport", null));
+        cluster.deliver();
+        publish(0, "a");
+        cluster.deliver();
+
+        hubs.getFirst().notifyDroppedByOtherGroup(List.of(ChannelPattern.channel(NEWS)));
+        publish(0, "b");
+        cluster.deliver();
+
+        assertThat(hubs.getFirst().channelSubscriptionCount(NEWS, false))
+                .as("subscriptions after the leader has closed the follower's link")
+                .isOne();
+        cluster.link(1);
+        assertThat(affected).allSatisfy(each -> assertThat(each.got).containsExactly("a", "lost link", "b"));
+        assertThat(onFollower.got).containsExactly("a", "lost link");
+        assertThat(unaffected).allSatisfy(each -> assertThat(each.got).isEmpty());
+    }
+
+    @Test
+    void dropOfTooManyChannelsToListIsReportedToAllSubscribers() {
+        Reader reader = new Reader(0, "sport", null);
+
+        hubs.getFirst().notifyDroppedByOtherGroup(List.of());
+        cluster.deliver();
+
+        assertThat(reader.got).containsExactly("lost link");
+    }
+
+    @Test
     void followerThatFindsTheSameLeaderAgainReportsALostLinkInsteadOfAFailover() {
         Reader reader = new Reader(1);
         cluster.deliver();
