@@ -142,7 +142,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
     }
 
-    /** The settings of images and digests. They omit unused delivery limits, which earlier versions do not know. */
+    /** The settings of images and digests. They omit unused delivery limits, and members compare the digests. */
     long[] storedSettings() {
         boolean usesLimits = !Arrays.equals(
                 settings,
