@@ -22,11 +22,11 @@ import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ConnectedConsumer;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WaitingReceive;
@@ -92,41 +92,37 @@ public final class QueueService {
         QueueArgumentValidator.check(
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue name must have 1 to 512 bytes");
+        if (mode != ConfigureMode.EITHER) {
+            return createOrUpdate(queue, mode, changes);
+        }
+        // Only a creation may carry defaults, so the mode is chosen here. The loop repeats only if another client has
+        // created or deleted the queue in between.
+        OperationOutcome outcome;
+        do {
+            outcome = createOrUpdate(queue, exists(queue) ? ConfigureMode.UPDATE : ConfigureMode.CREATE, changes);
+        } while (outcome.rejection() == ErrorCode.QUEUE_EXISTS || outcome.rejection() == ErrorCode.QUEUE_NOT_FOUND);
+        return outcome;
+    }
+
+    private OperationOutcome createOrUpdate(NativeRange queue, ConfigureMode mode, Map<QueueSetting, Long> changes) {
         begin(OperationType.QUEUE_CONFIGURE, queue);
         // CONTINUES_IDS makes a queue that was deleted and is recreated continue its message IDs.
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
-            if (!raisesFeatureLevelInVain(queue, setting, value)) {
-                writer.putByte(setting.code()).putLong(value);
-            }
+            writer.putByte(setting.code()).putLong(value);
         });
-        if (mode != ConfigureMode.UPDATE && !exists(queue)) {
+        if (mode == ConfigureMode.CREATE && !changes.containsKey(QueueSetting.DEAD_LETTERS_MAX)) {
+            // The engine's default is a limit, and cannot change, because the replay of old logs depends on it.
+            writer.putByte(QueueSetting.DEAD_LETTERS_MAX.code()).putLong(DeliveryFields.DEAD_LETTERS_UNLIMITED);
+        }
+        if (mode == ConfigureMode.CREATE && !exists(queue)) {
             RetainedHeapLimit.check();
             if (access.queueCount() >= limits.queuesMax()) {
                 throw LimitHitCounter.QUEUES.recordRefusal(new SynapException(ErrorCode.LIMIT_REACHED));
             }
         }
         return executeOperation(ShardAccessor.noSink());
-    }
-
-    /**
-     * Whether a change only repeats the default of a delivery limit, before the feature level of those. Clients send back
-     * all settings that they have read, which must also work during a rolling upgrade.
-     */
-    private boolean raisesFeatureLevelInVain(NativeRange name, QueueSetting setting, long value) {
-        if (!setting.isDeliveryLimit()
-                || value != setting.defaultValue()
-                || access.hasFeatureLevel(FeatureLevel.QUEUE_LIMITS)) {
-            return false;
-        }
-        // The stored level can lag behind the first use of a limit.
-        try {
-            Queue queue = openQueue(name);
-            return queue == null || queue.setting(setting) == value;
-        } finally {
-            access.close();
-        }
     }
 
     /** Pauses or resumes deliveries. */
@@ -205,9 +201,7 @@ public final class QueueService {
         boolean lacksCapacity =
                 outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
         if (lacksCapacity && mayExceedCapacity(operation)) {
-            // Retries with the flag that lets the queue exceed its limits. Logging this flag raises a standalone
-            // server's feature level (the log format version that a reader must support), so the first attempt omits
-            // it.
+            // Retries with the flag that lets the queue exceed its limits.
             EncodedOperation.allowOvershoot(operation);
             outcome = access.write(operation, ShardAccessor.noSink());
             access.transaction().noteQueueOvershoot();
@@ -228,7 +222,6 @@ public final class QueueService {
      */
     private boolean mayExceedCapacity(long operation) {
         return access.transaction().hasEarlierCommandWritten()
-                && access.mayUseFeatureLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
                 && !InternalQueues.isInternal(RawMemory.toArray(
                         EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
