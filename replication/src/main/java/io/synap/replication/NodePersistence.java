@@ -98,6 +98,8 @@ public final class NodePersistence implements AutoCloseable {
                 files, directory, options.snapshots(), machine, log, historyFiles, manifest, clock, random, logBytes);
         this.directoryWatch = files.watch(directory, log::failIfFilesMissing);
         historyFiles.onRecovered();
+        // A replica is not connected to its primary yet.
+        snapshots.deferPeriodicWhile(options::isReplica);
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
     }

@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,8 @@ public final class Snapshotter implements AutoCloseable {
 
     /** Waits until the log has committed and synced every operation that a snapshot contains. */
     private final SnapshotLogBarrier logBarrier;
+
+    private volatile BooleanSupplier isPeriodicDeferred = () -> false;
 
     // Guarded by this.
     private final Queue<Task> tasks = new ArrayDeque<>();
@@ -181,6 +184,11 @@ public final class Snapshotter implements AutoCloseable {
         options = newOptions;
     }
 
+    /** Defers the periodic snapshot while a condition holds, which replaces the previous one. It must not block. */
+    public void deferPeriodicWhile(BooleanSupplier condition) {
+        isPeriodicDeferred = condition;
+    }
+
     /** Takes a snapshot that includes at least everything applied so far. */
     public CompletableFuture<SnapshotInfo> requestSnapshot() {
         return runExclusive(this::takeSnapshot);
@@ -212,7 +220,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** The number of checks whether an automatic snapshot is due. */
-    long dueCheckCount() {
+    public long dueCheckCount() {
         return dueCheckCount.get();
     }
 
@@ -326,6 +334,7 @@ public final class Snapshotter implements AutoCloseable {
                 || (retryNanos > 0 && nowNanos() - lastAttemptNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedAtLastAttempt
+                        && !isPeriodicDeferred.getAsBoolean()
                         && TimeUnit.NANOSECONDS.toMillis(nowNanos() - lastAttemptNanos) >= options.intervalMillis());
     }
 

@@ -135,6 +135,9 @@ public final class ReplicationService implements ReplicationAdmin {
     public void start() throws IOException {
         listener.start();
         ReplicationStorage storage = dependencies.persistence().storage();
+        if (storage != null) {
+            storage.snapshots().deferPeriodicWhile(this::isDisconnectedReplica);
+        }
         isDetached = storage != null
                 && !dependencies.isMember()
                 && DetachedMarker.exists(storage.files(), storage.directory());
@@ -146,6 +149,14 @@ public final class ReplicationService implements ReplicationAdmin {
         if (repair != null && !dependencies.isMember()) {
             repair.start(new HistoryFileSources.Primary(dependencies.persistence()));
         }
+    }
+
+    /**
+     * Whether this replica may be about to be promoted. Its older snapshot and its log can then have the only copy of a
+     * shard that was migrating, which a further snapshot would delete.
+     */
+    private boolean isDisconnectedReplica() {
+        return !dependencies.persistence().replicaOfState().isPrimary() && !isConnected();
     }
 
     /** Lets a member or a spare repair its history files from the other voters. */

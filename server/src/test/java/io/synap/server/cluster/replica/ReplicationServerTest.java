@@ -15,6 +15,7 @@ import io.synap.client.kv.BlockingKv;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.Snapshotter;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -115,6 +116,22 @@ class ReplicationServerTest {
         followWithRedis();
 
         assertThat(two.redis("MGET", "a", "mistake")).isEqualTo(Arrays.asList("1", null));
+    }
+
+    @Test
+    void replicaWithoutItsPrimaryTakesNoPeriodicSnapshotUntilItIsPromoted() throws IOException {
+        followWithRedis();
+        one.close();
+        two.close();
+
+        two = TestServer.restarting(folder.resolve("two"), "persistence.snapshot.interval_seconds=1");
+        Snapshotter snapshots = two.persistence().snapshots();
+        // The checks are a second apart, so the interval has passed at the second one.
+        Eventually.until(() -> snapshots.dueCheckCount() >= 3);
+        assertThat(snapshots.completedCount()).isZero();
+
+        assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+        Eventually.until(() -> snapshots.completedCount() > 0);
     }
 
     @Test
