@@ -45,14 +45,18 @@ final class ReplicaAdmission {
     }
 
     /**
-     * Authenticates a replica, and checks its name and history.
+     * Authenticates a replica, and checks its version, name and history.
      *
      * @param challenge the random bytes that were sent to the replica
+     * @throws UnsupportedVersionException if the replica is too old for any data
      */
     Decision decide(ReplicationMessage.Hello hello, byte[] challenge, ReplicationLink link) throws IOException {
         Refused refused = authenticate(hello.proof(), challenge, hello.nonce());
         if (refused != null) {
             return refused;
+        }
+        if (hello.levelMax() < UnsupportedVersionException.LEVEL_MIN) {
+            throw new UnsupportedVersionException("the replica");
         }
         // A probe is a trial handshake. It fails if the replica's version does not support the feature level (format
         // version) of this server's data.

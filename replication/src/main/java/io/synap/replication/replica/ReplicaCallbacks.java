@@ -2,7 +2,6 @@ package io.synap.replication.replica;
 
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.log.WalRecordBuilder;
-import java.util.OptionalLong;
 
 /** The callbacks through which a replica applies its primary's data. Called by one thread. */
 public interface ReplicaCallbacks {
@@ -35,7 +34,7 @@ public interface ReplicaCallbacks {
     void onFailure(Throwable reason);
 
     /** The clock to persist, so that a restart continues from this state time. */
-    PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis);
+    PersistedClock timeOf(long stateMillis, long offsetMillis);
 
     /** Called when the primary has sent its {@link ReplicationClocks#offsetMillis}. */
     default void onClockOffset(long offsetMillis) {}

@@ -8,12 +8,12 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +87,11 @@ final class ReplicationChannel implements Closeable {
         link.send(frame.array());
     }
 
-    /** The next message; null if there is none yet. */
+    /**
+     * The next message; null if there is none yet.
+     *
+     * @throws UnsupportedVersionException if the message lacks a field
+     */
     @Nullable
     ReplicationMessage receive() throws IOException {
         byte[] bytes = link.receive();
@@ -103,6 +107,9 @@ final class ReplicationChannel implements Closeable {
         }
         try {
             return decode(frame.position(HEADER_BYTES));
+        } catch (BufferUnderflowException _) {
+            // Later versions append fields, so an intact frame that ends early comes from an earlier version.
+            throw new UnsupportedVersionException("the server at " + link.peer());
         } catch (RuntimeException e) {
             throw new IOException("a message of " + link.peer() + " is malformed", e);
         }
@@ -149,7 +156,7 @@ final class ReplicationChannel implements Closeable {
                 putSequences(putSequences(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
                 yield putPorts(putBytes(frame, path), welcome.clientPorts())
-                        .putLong(welcome.offsetMillis().orElseThrow());
+                        .putLong(welcome.offsetMillis());
             }
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
                 byte[] text = utf8(reason);
@@ -159,10 +166,10 @@ final class ReplicationChannel implements Closeable {
                 newFrame(SNAPSHOT_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
                 newFrame(LOG_BYTES_TYPE, bytes.length).put(bytes);
-            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) ->
+            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, long offsetMillis) ->
                 putPosition(newFrame(SENT_POSITION_TYPE, 25), end)
                         .put(booleanToByte(isCaughtUp))
-                        .putLong(offsetMillis.orElseThrow());
+                        .putLong(offsetMillis);
             case ReplicationMessage.SyncRequest() -> newFrame(SYNC_REQUEST_TYPE, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
                 putPosition(putPosition(newFrame(ACKNOWLEDGED_TYPE, 32), applied), synced);
@@ -200,7 +207,7 @@ final class ReplicationChannel implements Closeable {
             case CHALLENGE_TYPE -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
             // Fields: nonce, authentication proof, replica name, manifest, shard sequences, shard times, whether
             // unrelated data may be replaced, client ports, whether this is only a trial handshake, highest feature
-            // level. Older replicas omit the last field, and count as one level below the support for history files.
+            // level.
             case HELLO_TYPE ->
                 new ReplicationMessage.Hello(
                         readBytes(frame),
@@ -212,7 +219,7 @@ final class ReplicationChannel implements Closeable {
                         frame.get() != 0,
                         readPorts(frame),
                         frame.get() != 0,
-                        frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.HISTORY_FILES_LEVEL - 1);
+                        frame.getInt());
             // Fields: authentication proof, manifest, hash seed, the sequences at which a full sync is consistent, the
             // sequences that both servers share, the primary's state time, the server ids of the replication chain,
             // client ports, clock offset.
@@ -226,23 +233,18 @@ final class ReplicationChannel implements Closeable {
                         frame.getLong(),
                         readText(frame),
                         readPorts(frame),
-                        readOptionalLong(frame));
+                        frame.getLong());
             case REFUSAL_TYPE -> new ReplicationMessage.Refusal(frame.get() != 0, readText(frame));
             case SNAPSHOT_BYTES_TYPE -> new ReplicationMessage.SnapshotBytes(readRemaining(frame));
             case LOG_BYTES_TYPE -> new ReplicationMessage.LogBytes(readRemaining(frame));
             // Fields: the log position up to which everything was sent, whether the replica is caught up, clock offset.
             case SENT_POSITION_TYPE ->
-                new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, readOptionalLong(frame));
+                new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, frame.getLong());
             // Fields: the applied position, then the fsynced position.
             case ACKNOWLEDGED_TYPE -> new ReplicationMessage.Acknowledged(readPosition(frame), readPosition(frame));
             case SYNC_REQUEST_TYPE -> new ReplicationMessage.SyncRequest();
             case FILE_HELLO_TYPE -> new ReplicationMessage.HistoryFileHello(readBytes(frame), readBytes(frame));
-            case FILES_OFFERED_TYPE ->
-                new ReplicationMessage.HistoryFilesOffered(
-                        readBytes(frame),
-                        frame.hasRemaining()
-                                ? frame.getInt()
-                                : ReplicationMessage.HistoryFilesOffered.IMPLIED_REQUESTS_MAX);
+            case FILES_OFFERED_TYPE -> new ReplicationMessage.HistoryFilesOffered(readBytes(frame), frame.getInt());
             case SNAPSHOT_REQUEST_TYPE -> new ReplicationMessage.SnapshotRequest();
             case LIST_FILES_TYPE -> new ReplicationMessage.ListHistoryFiles();
             case FETCH_FILE_TYPE -> new ReplicationMessage.FetchHistoryFile(readFileId(frame));
@@ -332,11 +334,6 @@ final class ReplicationChannel implements Closeable {
         long[] numbers = new long[HashSlots.SHARDS];
         Arrays.setAll(numbers, shard -> frame.getLong());
         return numbers;
-    }
-
-    /** Reads an optional trailing field, which servers below feature level 4 neither send nor read. */
-    private static OptionalLong readOptionalLong(ByteBuffer frame) {
-        return frame.hasRemaining() ? OptionalLong.of(frame.getLong()) : OptionalLong.empty();
     }
 
     private static HistoryFileId readFileId(ByteBuffer frame) {

@@ -5,7 +5,6 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.StorageManifest;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * The messages of the replication protocol, in the order in which they are used.
@@ -40,10 +39,7 @@ sealed interface ReplicationMessage {
             ClientPorts clientPorts,
             boolean isProbe,
             int levelMax)
-            implements ReplicationMessage {
-        /** The feature level from which servers send {@link #levelMax} and the history file messages. */
-        static final int HISTORY_FILES_LEVEL = 7;
-    }
+            implements ReplicationMessage {}
 
     /**
      * The primary accepts the replica.
@@ -53,7 +49,7 @@ sealed interface ReplicationMessage {
      * @param common the last position that the replica's data has in common with the primary's
      * @param stateMillis the primary's current state time
      * @param path the random ids of the servers in the replication chain, from the first primary to the sender
-     * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
+     * @param offsetMillis see {@link ReplicationClocks}
      */
     record Welcome(
             byte[] proof,
@@ -64,7 +60,7 @@ sealed interface ReplicationMessage {
             long stateMillis,
             String path,
             ClientPorts clientPorts,
-            OptionalLong offsetMillis)
+            long offsetMillis)
             implements ReplicationMessage {}
 
     /** The primary refuses the replica. After a permanent refusal, the replica retries only after a long backoff. */
@@ -80,9 +76,9 @@ sealed interface ReplicationMessage {
      * Everything before this position of the primary's log was sent. The message also serves as a heartbeat.
      *
      * @param isCaughtUp whether the primary had nothing more to send, so that both have the same state
-     * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
+     * @param offsetMillis see {@link ReplicationClocks}
      */
-    record Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) implements ReplicationMessage {}
+    record Sent(WalPosition end, boolean isCaughtUp, long offsetMillis) implements ReplicationMessage {}
 
     /** Asks the replica to fsync what it has received, because clients are waiting for that. */
     record SyncRequest() implements ReplicationMessage {}
@@ -102,10 +98,7 @@ sealed interface ReplicationMessage {
      *
      * @param requestsMax the most requests that may await their responses
      */
-    record HistoryFilesOffered(byte[] proof, int requestsMax) implements HistoryFileMessage {
-        /** The limit of the servers below feature level 9, which neither send nor read the field. */
-        static final int IMPLIED_REQUESTS_MAX = 4;
-    }
+    record HistoryFilesOffered(byte[] proof, int requestsMax) implements HistoryFileMessage {}
 
     /**
      * The replica has fetched the history files, so the full sync continues with {@link Welcome}. After the snapshot,

@@ -15,7 +15,7 @@ import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.OptionalLong;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -193,7 +193,7 @@ public final class ReplicationReceiver implements Closeable {
                 lastReceivedNanos = clocks.nanos().getAsLong();
             }
             return receiveAndAcknowledge(openChannel);
-        } catch (HistoryFileReceiver.NoSpaceException e) {
+        } catch (HistoryFileReceiver.NoSpaceException | UnsupportedVersionException e) {
             disconnectAndScheduleRetry(String.valueOf(e.getMessage()), REFUSAL_BACKOFF_NANOS);
             return 0;
         } catch (IOException e) {
@@ -306,8 +306,8 @@ public final class ReplicationReceiver implements Closeable {
             case ReplicationMessage.SnapshotBytes(byte[] bytes) -> handleSnapshotBytes(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes)
             when welcome != null && fullSync == null -> reassembler.add(bytes);
-            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) -> {
-                offsetMillis.ifPresent(callbacks::onClockOffset);
+            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, long offsetMillis) -> {
+                callbacks.onClockOffset(offsetMillis);
                 handleSentPosition(end, isCaughtUp);
             }
             case ReplicationMessage.SyncRequest() -> storage.log().requestSync();
@@ -344,16 +344,18 @@ public final class ReplicationReceiver implements Closeable {
         handshake.check(accepted);
         welcome = accepted;
         primaryClock = callbacks.timeOf(accepted.stateMillis(), accepted.offsetMillis());
-        accepted.offsetMillis().ifPresent(callbacks::onClockOffset);
+        callbacks.onClockOffset(accepted.offsetMillis());
         replicationChain = accepted.path() + " " + options.self();
         callbacks.onAccepted(accepted.clientPorts());
         // A snapshot in the manifest announces a full sync.
         if (!accepted.manifest().snapshots().isEmpty()) {
+            if (historyFileReceiver == null) {
+                throw new UnsupportedVersionException("the primary");
+            }
             ensureFullSyncAccepted();
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
             LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
             storage.ensureSpace("a copy", info.bytes());
-            storage.fullSyncHold().acquire();
             fullSync = new FullSyncReceiver(storage.files(), storage.directory(), info);
             callbacks.onFullSyncStarted();
             wasConsistentBeforeFullSync = isConsistent;
@@ -403,20 +405,13 @@ public final class ReplicationReceiver implements Closeable {
 
     private void handleSnapshotBytes(byte[] bytes) throws IOException {
         FullSyncReceiver incoming = fullSync;
-        ReplicationMessage.Welcome announcement = welcome;
-        if (incoming == null || announcement == null) {
+        if (incoming == null) {
             throw new IOException("it has sent a snapshot that was not announced");
         }
         incoming.write(bytes, 0, bytes.length);
         updateStatus(PrimaryStatus.Stage.COPYING, "");
-        if (incoming.receivedBytes() < incoming.expectedBytes()) {
-            return;
-        }
-        if (historyFileReceiver == null) {
-            // A primary of an earlier version has no history files.
-            completeFullSync(incoming, announcement);
-        } else {
-            historyFileReceiver.startRound();
+        if (incoming.receivedBytes() >= incoming.expectedBytes()) {
+            Objects.requireNonNull(historyFileReceiver).startRound();
         }
     }
 

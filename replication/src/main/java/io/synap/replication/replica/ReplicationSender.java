@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -160,10 +159,7 @@ public final class ReplicationSender implements Closeable {
      * @throws IOException if the connection is closed, or must be closed
      */
     public long step() throws IOException {
-        for (ReplicationMessage next = channel.receive(); next != null && !isFinished; next = channel.receive()) {
-            lastReceivedNanos = clocks.nanos().getAsLong();
-            handleMessage(next);
-        }
+        handleMessages();
         if (isFinished) {
             return 0;
         }
@@ -192,6 +188,17 @@ public final class ReplicationSender implements Closeable {
             // Roll the segment, so that the log after that full sync starts after the damage.
             storage.log().requestSegmentRoll();
             throw e;
+        }
+    }
+
+    private void handleMessages() throws IOException {
+        try {
+            for (ReplicationMessage next = channel.receive(); next != null && !isFinished; next = channel.receive()) {
+                lastReceivedNanos = clocks.nanos().getAsLong();
+                handleMessage(next);
+            }
+        } catch (UnsupportedVersionException e) {
+            reject(/* isPermanent= */ true, String.valueOf(e.getMessage()));
         }
     }
 
@@ -229,8 +236,8 @@ public final class ReplicationSender implements Closeable {
         }
     }
 
-    private OptionalLong clockOffset() {
-        return OptionalLong.of(clocks.offsetMillis().getAsLong());
+    private long clockOffset() {
+        return clocks.offsetMillis().getAsLong();
     }
 
     private void handleHistoryFileHello(ReplicationMessage.HistoryFileHello hello) {
@@ -293,10 +300,8 @@ public final class ReplicationSender implements Closeable {
                 clocks.stateMillis().getAsLong());
         replicaProgress = progress;
         replicas.register(progress);
-        // Without a tailer, the replica needs a full sync. A version without history files gets the snapshot at once.
-        if (logTailer == null && hello.levelMax() < ReplicationMessage.Hello.HISTORY_FILES_LEVEL) {
-            startSnapshotTransfer(new PendingFullSync(hello, commonOrZero, needsFreshSnapshot));
-        } else if (logTailer == null) {
+        // Without a tailer, the replica needs a full sync.
+        if (logTailer == null) {
             pendingFullSync = new PendingFullSync(hello, commonOrZero, needsFreshSnapshot);
             offerHistoryFiles(hello.nonce());
         } else {
@@ -314,9 +319,7 @@ public final class ReplicationSender implements Closeable {
         pendingFullSync = null;
         snapshotSender = new SnapshotSender(
                 storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), snapshot -> {
-                    if (historyFileSender != null) {
-                        historyFileSender.pinSnapshotFiles();
-                    }
+                    Objects.requireNonNull(historyFileSender).pinSnapshotFiles();
                     sendWelcome(sync.hello(), snapshot, sync.common());
                 });
     }

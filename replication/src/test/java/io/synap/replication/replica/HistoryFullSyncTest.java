@@ -22,8 +22,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The transfer of history files. The test adds runs to the primary's store itself, so nothing refers to them on the replica. */
 class HistoryFullSyncTest {
@@ -354,15 +352,13 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void primaryUsingTieredStorageRefusesFullSyncToAReplicaTooOldToSupportIt() throws IOException {
-        pair.replicaLevelMax = 6;
-        pair.level = 7;
-        pair.reopenReplica();
+    void primaryRefusesFullSyncToAReplicaThatCannotReadItsFeatureLevel() {
+        pair.level = pair.replicaLevelMax + 1;
 
-        pair.runUntil(() -> pair.follower.status().problem().contains("the primary's data has feature level 7"));
+        pair.runUntil(() -> pair.follower.status().problem().contains("data has feature level " + pair.level));
         assertThat(pair.copies).isZero();
 
-        pair.level = 6;
+        pair.level = pair.replicaLevelMax;
         awaitCopyWith(List.of());
     }
 
@@ -388,10 +384,8 @@ class HistoryFullSyncTest {
         pair.runUntil(() -> pair.follower.status().problem().contains("does not know the secret"));
     }
 
-    /** A primary below feature level 9 omits the limit from its offer, and closes the connection at a fifth request. */
-    @ParameterizedTest
-    @CsvSource({"0, 256", "4, 4"})
-    void receiverRequestsAsManyFilesAtOnceAsTheSenderAllows(int omittedBytes, int requests) throws IOException {
+    @Test
+    void receiverRequestsAsManyFilesAtOnceAsTheSenderAllows() throws IOException {
         ReplicationLink link = pair.connect();
         ReplicationChannel channel = new ReplicationChannel(link);
         byte[] challenge = ((ReplicationMessage.Challenge) requireNonNull(channel.receive())).nonce();
@@ -399,8 +393,7 @@ class HistoryFullSyncTest {
         channel.send(new ReplicationMessage.HistoryFileHello(
                 nonce, new ReplicationSecret(pair.secret).proof("replica", challenge, nonce)));
         var _ = pair.stepSender();
-        var offer = (ReplicationMessage.HistoryFilesOffered)
-                MessageForger.decodeTruncated(requireNonNull(link.receive()), omittedBytes);
+        var offer = (ReplicationMessage.HistoryFilesOffered) requireNonNull(channel.receive());
 
         try (var receiver = new HistoryFileReceiver(
                 pair.replica.persistence().replicationStorage(1), channel, offer.requestsMax())) {
@@ -414,7 +407,7 @@ class HistoryFullSyncTest {
             var _ = pair.stepSender();
             responses += link.receive() == null ? 0 : 1;
         }
-        assertThat(responses).isEqualTo(requests);
+        assertThat(responses).isEqualTo(256);
     }
 
     @Test

@@ -6,11 +6,9 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.StorageManifest;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /** Changes what replicas confirm and what primaries know, for planted bugs and earlier versions. No state. */
@@ -36,13 +34,9 @@ final class MessageForger {
         return withChecksum(changed.array());
     }
 
-    /** Decodes a frame without its last bytes, as an earlier version would have sent it. */
-    static ReplicationMessage decodeTruncated(byte[] frame, int omittedBytes) throws IOException {
-        byte[] truncated = Arrays.copyOf(frame, frame.length - omittedBytes);
-        MemoryLink[] ends = MemoryLink.pair("sender", "receiver");
-        // It is the first frame of this link.
-        ends[0].send(withChecksum(ByteBuffer.wrap(truncated).putInt(4, 0).array()));
-        return Objects.requireNonNull(new ReplicationChannel(ends[1]).receive());
+    /** A frame without its last bytes, as an earlier version would have sent it. */
+    static byte[] truncate(byte[] frame, int omittedBytes) {
+        return withChecksum(Arrays.copyOf(frame, frame.length - omittedBytes));
     }
 
     private static byte[] withChecksum(byte[] frame) {

@@ -19,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -46,8 +45,8 @@ final class ReplicaPair implements AutoCloseable {
     boolean takesSnapshots = true;
 
     boolean replaces;
-    int level = 1;
-    int replicaLevelMax = ReplicationMessage.Hello.HISTORY_FILES_LEVEL;
+    int level = UnsupportedVersionException.LEVEL_MIN;
+    int replicaLevelMax = UnsupportedVersionException.LEVEL_MIN;
     FsyncPolicy replicaFsync = FsyncPolicy.EVERYSEC;
     String secret = "shared";
     /** How many bytes a second the replica is sent; 0 for no limit. */
@@ -297,7 +296,7 @@ final class ReplicaPair implements AutoCloseable {
         }
 
         @Override
-        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+        public PersistedClock timeOf(long stateMillis, long offsetMillis) {
             return new PersistedClock("boot", stateMillis, 0);
         }
     }

@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +138,7 @@ final class SimulatedServer {
                             new ClientPorts(0, 0),
                             name + random.nextInt(),
                             replicaOf,
-                            ReplicationMessage.Hello.HISTORY_FILES_LEVEL,
+                            UnsupportedVersionException.LEVEL_MIN,
                             clock(),
                             random,
                             () -> {}),
@@ -481,7 +480,7 @@ final class SimulatedServer {
         }
 
         @Override
-        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+        public PersistedClock timeOf(long stateMillis, long offsetMillis) {
             return new PersistedClock("boot", stateMillis, 0);
         }
     }

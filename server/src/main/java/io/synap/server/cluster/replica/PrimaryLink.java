@@ -14,7 +14,6 @@ import io.synap.server.core.node.ReplicationRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.function.Function;
 
 /** Replicates from the primary on a dedicated thread, and applies the received records to the node. Thread-safe. */
@@ -127,7 +126,7 @@ final class PrimaryLink {
         }
 
         @Override
-        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+        public PersistedClock timeOf(long stateMillis, long offsetMillis) {
             return node.time().stateForReplica(stateMillis, offsetMillis);
         }
 

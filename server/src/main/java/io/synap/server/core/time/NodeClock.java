@@ -6,7 +6,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -385,14 +384,11 @@ public final class NodeClock {
      * Returns the clock state with which a replica continues its primary's engine time.
      *
      * @param primaryEngineMillis the primary's {@link #now}
-     * @param offsetMillis the primary's client offset, if it has sent one
+     * @param clientOffset the primary's client offset
      */
-    public PersistedClock stateForReplica(long primaryEngineMillis, OptionalLong offsetMillis) {
+    public PersistedClock stateForReplica(long primaryEngineMillis, long clientOffset) {
         Reading reading = Reading.of(clocks);
         long localWallOffset = reading.wall().toEpochMilli() - primaryEngineMillis;
-        // If the primary sent no offset, assume 0, unless its engine time differs from the local wall clock by more
-        // than the tolerated skew.
-        long clientOffset = offsetMillis.orElse(localWallOffset - skewIfTolerated(localWallOffset));
         // A small remaining lag of the primary's time is attributed to the message's time in transit.
         long transitMillis = Math.max(0, skewIfTolerated(localWallOffset - clientOffset));
         return new PersistedClock(
