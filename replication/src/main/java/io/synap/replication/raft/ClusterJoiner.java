@@ -2,6 +2,7 @@ package io.synap.replication.raft;
 
 import io.synap.protocol.text.Plural;
 import io.synap.replication.raft.MemberStateMachine.State;
+import io.synap.replication.replica.UnsupportedVersionException;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.scheduler.Deadline;
 import io.synap.replication.scheduler.Task;
@@ -345,6 +346,8 @@ final class ClusterJoiner implements AutoCloseable {
         MemberCapabilities leaderCapabilities;
         try {
             leaderCapabilities = groupClient.fetchMemberStatus(leader).capabilities();
+        } catch (UnsupportedVersionException e) {
+            throw e;
         } catch (IOException e) {
             LOG.debug("{} does not answer", leader, e);
             return;

@@ -81,7 +81,6 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private final Set<ClusterMember> callsInFlight = ConcurrentHashMap.newKeySet();
 
     private final LongAdder electionsStarted = new LongAdder();
-    private volatile BooleanSupplier enabled = () -> false;
     private volatile BooleanSupplier declinesCandidacy = () -> false;
     private volatile @Nullable Thread thread;
 
@@ -116,10 +115,6 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 Thread.ofPlatform().daemon().name("synap-early-election").unstarted(this::run);
         thread = created;
         created.start();
-    }
-
-    void enableWhen(BooleanSupplier condition) {
-        enabled = condition;
     }
 
     /** While the condition holds, this member reports an empty log, so that another one becomes the candidate. It still votes. */
@@ -206,7 +201,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             RaftServer.Division member = division;
             Optional<RaftPeerId> leader = leader();
             try {
-                if (thread != null && member != null && leader.isPresent() && enabled.getAsBoolean()) {
+                if (thread != null && member != null && leader.isPresent()) {
                     startElectionOrPollPeers(member, leader.get());
                 }
             } catch (IOException | RuntimeException e) {

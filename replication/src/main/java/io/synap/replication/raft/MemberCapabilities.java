@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.replica.UnsupportedVersionException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,13 @@ public record MemberCapabilities(String version, int levelMax, int level, Map<St
      * slightly between equal machines.
      */
     private static final double MEMORY_RATIO_MAX = 1.1;
+
+    /** Checks that this version can work with the peer that has these capabilities, whatever level that peer has stored. */
+    void ensureSupported(String peer) throws UnsupportedVersionException {
+        if (levelMax < UnsupportedVersionException.LEVEL_MIN) {
+            throw new UnsupportedVersionException(peer);
+        }
+    }
 
     /**
      * Checks that this server can join the leader's cluster.

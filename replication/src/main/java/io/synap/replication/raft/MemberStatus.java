@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param requiresToken whether a full sync needs the token as its replication secret
  * @param time the member's time; followers adopt the leader's time
  * @param appliedIndex an index whose entries are all covered by {@code sequences}; null if nothing was committed yet
- * @param connections the number of its open HTTP, WebSocket and Redis connections; empty if its version does not report
- *     it
+ * @param connections the number of its open HTTP, WebSocket and Redis connections; empty if it is not known
  * @param isBelowDiskReserve whether its disk has no space for more history or for its log, or cannot write history
  *     files
  * @param logSpaceBytes the free disk space for its logs, which is 0 if its disk counts as full; empty if it is not known

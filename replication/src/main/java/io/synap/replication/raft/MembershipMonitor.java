@@ -3,6 +3,7 @@ package io.synap.replication.raft;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
 import io.synap.replication.raft.v1.MembershipProtos.SpareList;
+import io.synap.replication.replica.UnsupportedVersionException;
 import io.synap.replication.scheduler.Task;
 import java.io.Closeable;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -32,6 +34,7 @@ import org.slf4j.LoggerFactory;
  * <li>a rollback of the data directory: the log ends before this member's match index, the highest index that it is
  * known to have acknowledged. Members exchange these indexes as {@link MatchIndexes};
  * <li>a data directory of another cluster;
+ * <li>another member whose version is too old;
  * <li>a recovery from quorum loss that excluded this member, which is then fenced;
  * <li>the member's removal, or its replacement by a spare (a non-voting standby server).
  * </ul>
@@ -102,6 +105,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      *
      * @param lastLogIndex this member's last log index
      * @throws MemberDataQuarantine.RolledBackException if the log ends before this member's match index
+     * @throws UnsupportedVersionException if another member is too old
      * @throws IOException if the cluster was recovered without this member
      */
     void runStartupSafetyChecks(long lastLogIndex) throws IOException {
@@ -110,11 +114,22 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         CompletableFuture<Map<String, RaftGroupId>> clusterIds =
                 group.scheduler().submit("synap-cluster-ids", () -> group.fetchClusterIds(self));
         lastIndexAtStartup = OptionalLong.of(lastLogIndex);
+        AtomicReference<UnsupportedVersionException> unsupported = new AtomicReference<>();
         group.callOthers(self, other -> {
+            try {
+                group.ensureSupportedVersion(other.name());
+            } catch (UnsupportedVersionException e) {
+                unsupported.set(e);
+                return;
+            }
             matchIndexes.exchange(group, other.name());
             rollbackCheckedWith.add(other.id());
         });
         fenceIfSuperseded(clusterIds.join());
+        UnsupportedVersionException refusal = unsupported.get();
+        if (refusal != null) {
+            throw refusal;
+        }
         // Only the first start after a quorum recovery has no stored Raft configuration. Check then that no other
         // member was recovered too, which would be a split brain.
         if (!group.provider()
@@ -198,7 +213,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /**
      * Exchanges match indexes with the sender, and returns whether it responded. Concurrent RPCs share one exchange,
      * because a candidate retries sooner than an exchange times out. With a TLS handshake for each retry, members that
-     * are short of CPU would complete no exchange and elect no leader.
+     * are short of CPU would complete no exchange and elect no leader. A sender that is too old counts as silent, so
+     * that this member neither votes for it nor follows it.
      */
     private boolean tryExchangeMatchIndexes(RaftPeerId sender) {
         CompletableFuture<Boolean> exchange = new CompletableFuture<>();
@@ -208,6 +224,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
         boolean responded = false;
         try {
+            if (isRollbackCheckDue(sender)) {
+                group.ensureSupportedVersion(ClusterMember.name(sender));
+            }
             matchIndexes.exchange(group, ClusterMember.name(sender));
             responded = true;
         } catch (IOException e) {

@@ -1,6 +1,5 @@
 package io.synap.replication.raft;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.history.ShardSequenceVector;
@@ -15,6 +14,7 @@ import io.synap.replication.raft.v1.MembershipProtos.MemberStatusProto;
 import io.synap.replication.raft.v1.MembershipProtos.SpareList;
 import io.synap.replication.raft.v1.MembershipProtos.SpareStatusProto;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.UnsupportedVersionException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -40,49 +40,46 @@ final class MembershipRpcCodec {
             .setTransferred(Empty.getDefaultInstance())
             .build();
 
-    /** The zero byte that precedes each protobuf message. No message of {@link LegacyRpcCodec} begins with it. */
+    /** The zero byte that precedes each protobuf message. No message of a version without protobuf begins with it. */
     private static final ByteString PROTOBUF_MARKER = ByteString.copyFrom(new byte[1]);
 
     private MembershipRpcCodec() {}
 
     /**
-     * Sends an RPC to a member. A version without protobuf executes nothing and responds with its status, so the
-     * request is retried in the text encoding.
+     * Sends an RPC to a member.
+     *
+     * @throws UnsupportedVersionException if the response shows that the member is too old
      */
-    static MemberResponse call(RpcChannel channel, MemberRequest request) throws IOException {
-        ByteString response = channel.send(encode(request));
-        if (isProtobuf(response)) {
-            return MemberResponse.parseFrom(body(response));
+    static MemberResponse call(String member, RpcChannel channel, MemberRequest request) throws IOException {
+        MemberResponse response = MemberResponse.parseFrom(body(channel.send(encode(request)), member));
+        if (response.hasStatus()) {
+            fromProto(response.getStatus().getCapabilities()).ensureSupported(member);
         }
-        if (!request.hasStatus()) {
-            response = channel.send(ByteString.copyFromUtf8(LegacyRpcCodec.encodeRequest(request)));
-        }
-        return LegacyRpcCodec.parseResponse(request, response.toStringUtf8());
+        return response;
     }
 
-    /** Serves a request, and responds in its encoding. */
+    /** Serves a request. The future fails with an {@link UnsupportedVersionException} if the sender is too old. */
     static CompletableFuture<ByteString> serve(
             ByteString request, Function<MemberRequest, CompletableFuture<MemberResponse>> handler) {
-        if (!isProtobuf(request)) {
-            return handler.apply(LegacyRpcCodec.parseRequest(request.toStringUtf8()))
-                    .thenApply(response -> ByteString.copyFromUtf8(LegacyRpcCodec.encodeResponse(response)));
-        }
         try {
-            return handler.apply(MemberRequest.parseFrom(body(request))).thenApply(MembershipRpcCodec::encode);
-        } catch (InvalidProtocolBufferException e) {
+            MemberRequest decoded = MemberRequest.parseFrom(body(request, "a server that has sent an RPC"));
+            for (SpareStatusProto spare : decoded.getSpares().getSparesList()) {
+                fromProto(spare.getCapabilities()).ensureSupported(spare.getName());
+            }
+            return handler.apply(decoded).thenApply(MembershipRpcCodec::encode);
+        } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
-    }
-
-    private static boolean isProtobuf(ByteString message) {
-        return message.startsWith(PROTOBUF_MARKER);
     }
 
     private static ByteString encode(MessageLite message) {
         return PROTOBUF_MARKER.concat(ByteString.copyFrom(message.toByteArray()));
     }
 
-    private static byte[] body(ByteString message) {
+    private static byte[] body(ByteString message, String sender) throws UnsupportedVersionException {
+        if (!message.startsWith(PROTOBUF_MARKER)) {
+            throw new UnsupportedVersionException(sender);
+        }
         return message.substring(PROTOBUF_MARKER.size()).toByteArray();
     }
 

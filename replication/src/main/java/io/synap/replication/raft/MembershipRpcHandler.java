@@ -18,10 +18,15 @@ import org.jspecify.annotations.Nullable;
 final class MembershipRpcHandler {
     private final RoleListener roleListener;
     private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
+    private final UnsupportedVersionLogger unsupportedVersions;
     private volatile @Nullable MembershipMonitor monitor;
     private volatile @Nullable EarlyElection election;
 
-    MembershipRpcHandler(RoleListener roleListener, Function<@Nullable AppliedIndex, MemberStatus> memberStatus) {
+    MembershipRpcHandler(
+            RoleListener roleListener,
+            Function<@Nullable AppliedIndex, MemberStatus> memberStatus,
+            UnsupportedVersionLogger unsupportedVersions) {
+        this.unsupportedVersions = unsupportedVersions;
         this.roleListener = roleListener;
         this.memberStatus = memberStatus;
     }
@@ -33,12 +38,12 @@ final class MembershipRpcHandler {
     }
 
     CompletableFuture<ByteString> handle(ByteString request, @Nullable AppliedIndex appliedIndex) {
-        if (request.startsWith(ShardGroupRpcConnection.PREFIX)
-                && !request.startsWith(LegacyRpcCodec.MEMBERSHIP_PREFIX)) {
+        if (request.startsWith(ShardGroupRpcConnection.PREFIX)) {
             ByteString body = request.substring(ShardGroupRpcConnection.PREFIX.size());
             return roleListener.handleRpc(body.asReadOnlyByteBuffer()).thenApply(UnsafeByteOperations::unsafeWrap);
         }
-        return MembershipRpcCodec.serve(request, decoded -> dispatch(decoded, appliedIndex));
+        return MembershipRpcCodec.serve(request, decoded -> dispatch(decoded, appliedIndex))
+                .whenComplete((_, failure) -> unsupportedVersions.onFailure(failure));
     }
 
     private CompletableFuture<MemberResponse> dispatch(MemberRequest request, @Nullable AppliedIndex appliedIndex) {

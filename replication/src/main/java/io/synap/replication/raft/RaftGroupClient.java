@@ -4,6 +4,7 @@ import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
+import io.synap.replication.replica.UnsupportedVersionException;
 import io.synap.replication.scheduler.ClusterScheduler;
 import java.io.IOException;
 import java.time.Duration;
@@ -62,6 +63,9 @@ public final class RaftGroupClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupClient.class);
 
+    /** The commit index of a member that has just started. */
+    private static final long NO_COMMIT_INDEX = -1;
+
     private static final long STATUS_MILLIS_MAX = 1_000;
     static final TimeDuration RPC_TIMEOUT = TimeDuration.valueOf(3, TimeUnit.SECONDS);
     /**
@@ -75,6 +79,7 @@ public final class RaftGroupClient {
     private final RaftProvider.Clients clientFactory;
     private final RaftClientPool pool = new RaftClientPool();
     private final BootstrapGuard bootstrapGuard = new BootstrapGuard();
+    private final UnsupportedVersionLogger unsupportedVersions;
     private volatile RaftGroup raftGroup;
 
     /** Creates a client that uses Ratis and the system's clock. */
@@ -98,6 +103,7 @@ public final class RaftGroupClient {
         this.provider = provider;
         this.tls = tls;
         this.clientFactory = clientFactory;
+        this.unsupportedVersions = new UnsupportedVersionLogger(scheduler);
         // The random id becomes the cluster id only if this server bootstraps the cluster. Otherwise it is a
         // placeholder until the real id is known.
         this.raftGroup = RaftGroup.valueOf(RaftGroupId.randomId(), toRaftPeers(members));
@@ -139,6 +145,10 @@ public final class RaftGroupClient {
 
     RaftClientPool pool() {
         return pool;
+    }
+
+    UnsupportedVersionLogger unsupportedVersions() {
+        return unsupportedVersions;
     }
 
     RaftGroup raftGroup() {
@@ -261,7 +271,20 @@ public final class RaftGroupClient {
         }
     }
 
-    /** Fetches the status of a member. */
+    /**
+     * Checks that a member is not too old. Unlike {@link #fetchMemberStatus}, it needs no commit index on that member.
+     *
+     * @throws UnsupportedVersionException if it is too old
+     */
+    void ensureSupportedVersion(String name) throws IOException {
+        var _ = call(name, client -> send(client, member(name), MembershipRpcCodec.STATUS_REQUEST, NO_COMMIT_INDEX));
+    }
+
+    /**
+     * Fetches the status of a member.
+     *
+     * @throws UnsupportedVersionException if the member is too old
+     */
     public MemberStatus fetchMemberStatus(String name) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(name, MembershipRpcCodec.STATUS_REQUEST).getStatus());
@@ -282,9 +305,7 @@ public final class RaftGroupClient {
                 .setTransfer(
                         TransferRequest.newBuilder().setClient(connectionId).setSuccessor(successor))
                 .build();
-        if (!call(name, request).hasTransferred()) {
-            throw new IOException("the version of " + name + " cannot choose its successor; drain it without one");
-        }
+        var _ = call(name, request);
     }
 
     /** Whether an RPC has timed out or lost its connection, so that the member may have executed it. */
@@ -326,10 +347,14 @@ public final class RaftGroupClient {
                 call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());
     }
 
-    static MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
-        // Membership RPCs travel as Ratis stale reads, which any member serves once it has reached a minimum commit
-        // index. With -1, even a member that has just started and has no commit index responds.
-        long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() || request.hasSuspicion() ? -1 : 0;
+    MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
+        boolean isServedAtOnce = request.hasSpares() || request.hasMatchIndexes() || request.hasSuspicion();
+        return send(client, member, request, isServedAtOnce ? NO_COMMIT_INDEX : 0);
+    }
+
+    /** Membership RPCs travel as Ratis stale reads, which any member serves once it has reached a minimum commit index. */
+    private MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request, long commitIndexMin)
+            throws IOException {
         MembershipRpcCodec.RpcChannel channel = content -> {
             RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
             if (!reply.isSuccess()) {
@@ -337,7 +362,12 @@ public final class RaftGroupClient {
             }
             return reply.getMessage().getContent();
         };
-        return MembershipRpcCodec.call(channel, request);
+        try {
+            return MembershipRpcCodec.call(member.name(), channel, request);
+        } catch (UnsupportedVersionException e) {
+            unsupportedVersions.onFailure(e);
+            throw e;
+        }
     }
 
     private static String rootCauseMessage(RaftClientReply reply) {

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -143,7 +142,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         ClusterMember self = group.member(name);
         ensurePortFree(group.provider(), host, self.port());
         DuplicateMemberCheck.ensureAbsent(group, self);
-        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
+        MembershipRpcHandler rpcHandler =
+                new MembershipRpcHandler(roleListener, memberStatus, group.unsupportedVersions());
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, storage.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
         RaftTermGuard termGuard = new RaftTermGuard(log::stepDown);
@@ -490,15 +490,6 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                             UUID.fromString(groupFolder.getFileName().toString())))
                     .orElse(null);
         }
-    }
-
-    /**
-     * Allows an election to start before the election timeout, as long as the condition holds. The condition must
-     * ensure that every member, if elected, waits for the former leader's read lease to expire; see
-     * {@link #formerLeaseRemainingNanos}.
-     */
-    public void enableEarlyElections(BooleanSupplier condition) {
-        earlyElection.enableWhen(condition);
     }
 
     /** The number of elections that this member has started because a majority suspected the leader. */

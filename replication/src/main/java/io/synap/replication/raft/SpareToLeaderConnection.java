@@ -76,7 +76,7 @@ public final class SpareToLeaderConnection implements Closeable {
     }
 
     private MemberResponse send(MemberRequest request) throws IOException {
-        return call(raftClient -> RaftGroupClient.send(raftClient, leader, request));
+        return call(raftClient -> group.send(raftClient, leader, request));
     }
 
     private <T> T call(RaftGroupClient.ClientRpc<T> rpc) throws IOException {

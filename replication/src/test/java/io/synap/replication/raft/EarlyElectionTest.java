@@ -45,7 +45,6 @@ final class EarlyElectionTest {
             // The wait after the start is over.
             each.nanos.set(FormerLeaderLease.WAIT_NANOS);
             each.guarded.appendEntriesAsync(each.append(LEADER, 1, null, ENTRY)).get();
-            each.election.enableWhen(() -> true);
             each.election.start();
         }
     }
@@ -87,14 +86,10 @@ final class EarlyElectionTest {
     /** Behind a firewall that rejects the members, the leader still serves reads. */
     @Test
     void followersElectANewLeaderWithoutTimeoutWhenTheLeadersPortRefusesConnections() throws Exception {
-        AtomicInteger checks = new AtomicInteger();
-        first.election.enableWhen(() -> checks.incrementAndGet() < 0);
         breakStream(last);
         awaitTrue(() -> last.election.ownSuspicion().getSuspects());
-        breakStream(first);
-        assertNoElectionDuring(checks);
 
-        first.election.enableWhen(() -> true);
+        breakStream(first);
 
         assertElected(first);
         assertThat(first.election.formerLeaderLease().remainingNanos(2)).isEqualTo(FormerLeaderLease.WAIT_NANOS);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.replica.UnsupportedVersionException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -34,6 +35,7 @@ final class LateMemberTest extends NoOpRoleListener {
 
     private final List<Throwable> failures = new ArrayList<>();
     private RaftGroupClient group;
+    private MembershipMonitor monitor;
     private ScriptedFollower member;
     private ScriptedFollower late;
 
@@ -46,7 +48,7 @@ final class LateMemberTest extends NoOpRoleListener {
         group.setClusterId(member.id);
         group.pool().open();
         DiskFileStore files = new DiskFileStore();
-        MembershipMonitor monitor = new MembershipMonitor(
+        monitor = new MembershipMonitor(
                 group,
                 member.ratis,
                 new VoterPromotion(files, folder, false, 0),
@@ -97,6 +99,32 @@ final class LateMemberTest extends NoOpRoleListener {
                         .getServerReply()
                         .getSuccess())
                 .isTrue();
+    }
+
+    @Test
+    void memberNeitherVotesForNorFollowsAVersionBelowTheMinimum() throws IOException {
+        late.levelMax = UnsupportedVersionException.LEVEL_MIN - 1;
+
+        assertThatThrownBy(() -> member.guarded.requestVote(member.vote(2, FIRST)))
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> member.guarded.appendEntriesAsync(member.append(RIVAL, 2, FIRST)))
+                .isInstanceOf(IOException.class);
+        assertThat(member.info().getCurrentTerm()).isOne();
+
+        late.levelMax = UnsupportedVersionException.LEVEL_MIN;
+        assertThat(member.guarded
+                        .requestVote(member.vote(2, FIRST))
+                        .getServerReply()
+                        .getSuccess())
+                .isTrue();
+    }
+
+    @Test
+    void memberDoesNotStartBesideAVersionBelowTheMinimum() {
+        late.levelMax = UnsupportedVersionException.LEVEL_MIN - 1;
+
+        assertThatThrownBy(() -> monitor.runStartupSafetyChecks(0))
+                .hasMessageContainingAll("c runs a version of Synap before 1.2", "upgrade all servers to 1.2 first");
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.replica.ClientPorts;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -35,11 +34,7 @@ final class MemberStatusTest {
                 OptionalLong.empty(),
                 false,
                 OptionalLong.empty());
-        String text = LegacyRpcCodec.encodeResponse(MemberResponse.newBuilder()
-                .setStatus(MembershipRpcCodec.toProto(memberStatus))
-                .build());
-        assertThat(parse(text)).isEqualTo(memberStatus);
-        assertThat(parse(text.replaceFirst("\n", " added\n").replace(" 4 3\n", " 4 3 added\n")))
+        assertThat(MembershipRpcCodec.fromProto(MembershipRpcCodec.toProto(memberStatus)))
                 .isEqualTo(memberStatus);
     }
 
@@ -65,10 +60,5 @@ final class MemberStatusTest {
                 .doesNotThrowAnyException();
         assertThatThrownBy(() -> capabilities.ensureCompatible(new MemberCapabilities("2", 5, 5, Map.of())))
                 .hasMessageContaining("install the version of the other members, 2");
-    }
-
-    private static MemberStatus parse(String text) {
-        return MembershipRpcCodec.fromProto(LegacyRpcCodec.parseResponse(MembershipRpcCodec.STATUS_REQUEST, text)
-                .getStatus());
     }
 }

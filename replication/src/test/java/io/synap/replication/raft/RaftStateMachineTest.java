@@ -16,6 +16,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalOptions;
+import io.synap.replication.scheduler.ClusterScheduler;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -70,7 +71,9 @@ final class RaftStateMachineTest {
             },
             new RecordingRoleListener(),
             new MembershipRpcHandler(
-                    new NoOpRoleListener(), appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log)),
+                    new NoOpRoleListener(),
+                    appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log),
+                    new UnsupportedVersionLogger(ClusterScheduler.system())),
             () -> {});
 
     private long sequence;

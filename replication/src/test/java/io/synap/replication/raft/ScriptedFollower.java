@@ -1,7 +1,10 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.v1.MembershipProtos.MemberCapabilitiesProto;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
+import io.synap.replication.raft.v1.MembershipProtos.MemberStatusProto;
+import io.synap.replication.replica.UnsupportedVersionException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,6 +57,9 @@ final class ScriptedFollower extends BaseStateMachine {
 
     /** A flush or a truncation ends only when this is complete. */
     volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
+
+    /** The highest feature level that it reports. Its stored level is 0. */
+    volatile int levelMax = UnsupportedVersionException.LEVEL_MIN;
 
     final List<ClusterMember> members;
 
@@ -166,6 +172,12 @@ final class ScriptedFollower extends BaseStateMachine {
         if (request.hasMatchIndexes()) {
             matchIndexExchanges.incrementAndGet();
             return response.setMatchIndexes(matchIndexes.toProto()).build();
+        }
+        if (request.hasStatus()) {
+            return response.setStatus(MemberStatusProto.newBuilder()
+                            .setCapabilities(
+                                    MemberCapabilitiesProto.newBuilder().setLevelMax(levelMax)))
+                    .build();
         }
         asked.incrementAndGet();
         return response.setSuspicion(election.ownSuspicion()).build();

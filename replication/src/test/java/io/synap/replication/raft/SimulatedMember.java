@@ -23,6 +23,8 @@ import io.synap.replication.log.ShardDigest;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.UnsupportedVersionException;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -138,7 +140,10 @@ final class SimulatedMember {
                 DIRECTORY,
                 this::replay,
                 new NoOpRoleListener(),
-                new MembershipRpcHandler(new NoOpRoleListener(), appliedIndex -> memberStatus(appliedIndex, agreed)),
+                new MembershipRpcHandler(
+                        new NoOpRoleListener(),
+                        appliedIndex -> memberStatus(appliedIndex, agreed),
+                        new UnsupportedVersionLogger(ClusterScheduler.system())),
                 () -> {});
         AppliedIndex appliedIndex = AppliedIndex.read(files, DIRECTORY);
         applied = appliedIndex == null ? 0 : Math.toIntExact(appliedIndex.index());
@@ -229,7 +234,7 @@ final class SimulatedMember {
                 new ClusterTime(0, 0, 0),
                 appliedIndex,
                 log.sequences(),
-                new MemberCapabilities("1", 1, 1, Map.of()),
+                new MemberCapabilities("1", UnsupportedVersionException.LEVEL_MIN, 1, Map.of()),
                 OptionalLong.empty(),
                 false,
                 OptionalLong.empty());
