@@ -2,7 +2,6 @@ package io.synap.server.cluster.forwarding;
 
 import io.synap.replication.scheduler.Deadline;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
@@ -342,11 +341,8 @@ public final class LeaderRouter {
      */
     public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
         int ownGroup = node.groups().ownGroup();
-        int group = leader.group() == ShardGroupTopology.OWN ? ownGroup : leader.group();
-        // The last argument says whether the target group's feature level supports sessions.
-        CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
-                .sessionClient()
-                .requestTicket(leader, ownGroup, node.groups().supportsLevel(group, FeatureLevel.MEMBER_SESSIONS));
+        CompletableFuture<Ticket> ticket =
+                Objects.requireNonNull(node.leaderTracker()).sessionClient().requestTicket(leader, ownGroup);
         if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
             onSuccess.accept(ticket.resultNow());
             return;

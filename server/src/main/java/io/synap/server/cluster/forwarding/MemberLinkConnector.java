@@ -1,7 +1,6 @@
 package io.synap.server.cluster.forwarding;
 
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -80,15 +79,11 @@ public final class MemberLinkConnector implements MemberLinks.Client {
         context.owner().setPeriodic(RETRY_MILLIS, _ -> reconcileLink());
     }
 
-    /**
-     * Returns whether links are usable: the cluster's feature level supports them, and the leader, if known, has an
-     * HTTP port.
-     */
+    /** Returns whether links are usable: the leader, if known, has an HTTP port. */
     @Override
     public boolean isEnabled() {
         Server leader = leaderTracker.leader();
-        return node.featureLevel().allows(FeatureLevel.MEMBER_LINK)
-                && (leader == null || leader.ports().http() != 0);
+        return leader == null || leader.ports().http() != 0;
     }
 
     @Override

@@ -119,18 +119,16 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     /** Returns the checkpoint flags for the connection's state. Local state means MULTI, WATCH or client tracking. */
     private int currentFlags() {
         RespClientState client = connection.client();
-        boolean isMonitoring = connection.loop().shared().monitors().contains(connection);
-        boolean isListening = client.isSubscriber() || isMonitoring;
+        boolean isListening = client.isSubscriber();
         // With replies turned off, only a closed connection tells the client that writes may have been lost.
         boolean pinned = isListening || client.hasLocalState() || client.replyMode() != RespClientState.ReplyMode.ON;
         boolean released = releasing && connection.blockReasons().suspension() == null;
         boolean skipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
         // The remaining state fits into flags, so the connection is released without being pinned.
-        if (released && !client.isSubscriber() && !client.hasLocalState() && !(isMonitoring && skipsReply)) {
+        if (released && !client.isSubscriber() && !client.hasLocalState()) {
             return RelayCheckpoint.RELEASED
                     | (client.replyMode() == RespClientState.ReplyMode.OFF ? RelayCheckpoint.REPLY_OFF : 0)
-                    | (skipsReply ? RelayCheckpoint.REPLY_SKIP : 0)
-                    | (isMonitoring ? RelayCheckpoint.MONITORING : 0);
+                    | (skipsReply ? RelayCheckpoint.REPLY_SKIP : 0);
         }
         return (pinned ? RelayCheckpoint.PINNED : 0)
                 | (isListening ? RelayCheckpoint.LISTENING : 0)

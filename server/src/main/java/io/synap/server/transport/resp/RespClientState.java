@@ -90,16 +90,7 @@ public final class RespClientState implements AccessControl.Client {
         /** The next command gets no reply. */
         SKIP_NEXT,
         /** The current command gets no reply. */
-        SKIP;
-
-        /** Returns the argument of CLIENT REPLY that recreates this mode on another server; empty for ON. */
-        String clientReplyArgument() {
-            return switch (this) {
-                case OFF -> "OFF";
-                case SKIP_NEXT, SKIP -> "SKIP";
-                case ON -> "";
-            };
-        }
+        SKIP
     }
 
     RespClientState(long id, String address, String localAddress, long nowMillis, ClientIdentity initialIdentity) {
@@ -348,8 +339,8 @@ public final class RespClientState implements AccessControl.Client {
 
     /**
      * Returns whether to charge this command to the client's rate limit. It is not charged if the fast path has already
-     * done so, or if it belongs to a forwarding member's handshake. A plain TCP tunnel does not signal the end of its
-     * handshake, so the first other command ends it.
+     * done so, or if it belongs to a forwarding member's handshake. A handshake without frames does not signal its end,
+     * so the first other command ends it.
      */
     @Override
     public boolean countsInRateLimit(CommandSpec command) {

@@ -9,7 +9,6 @@ import io.synap.protocol.resp.RespParser;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
@@ -143,11 +142,6 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         this.node = node;
         LeaderTracker leaderTracker = node.leaderTracker();
         this.links = leaderTracker == null ? null : leaderTracker.links();
-    }
-
-    /** Whether the cluster relays requests. Otherwise it tunnels whole connections. */
-    boolean relaysRequests() {
-        return node.featureLevel().allows(FeatureLevel.MEMBER_LINK);
     }
 
     /** Whether members have links to the leader, which they need to serve subscriptions and reads. */
@@ -428,15 +422,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 .shared()
                 .connectionRegistry()
                 .byId(RespText.toLong(arguments.address(2), arguments.length(2)));
-        return target != null && target.route().hasForwardedRequestsInFlight() && relaysClientIds();
-    }
-
-    /**
-     * Returns whether the cluster's feature level lets the handshake carry the client's ID on this node, which CLIENT
-     * UNBLOCK needs on the leader.
-     */
-    boolean relaysClientIds() {
-        return node.featureLevel().allows(FeatureLevel.RELAYED_CLIENT_IDS);
+        return target != null && target.route().hasForwardedRequestsInFlight();
     }
 
     /** Holds back the output until the leader has registered a subscription change. */
@@ -665,7 +651,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Called when this node steps down. A blocked command continues on the next leader with its remaining timeout. */
     void onStepDown() {
-        // MULTI, WATCH, tracking state and plain TCP tunnels cannot move to the next leader.
+        // MULTI, WATCH, tracking state and a forwarded connection without frames cannot move to the next leader.
         if (client.hasLocalState() || (client.isForwarded() && frameEncoder == null)) {
             connection.closeWhenSent();
             return;

@@ -404,7 +404,7 @@ final class RespCommandDispatcher {
             call.requireNotSubscribed();
         }
         // Refuses a forwarded command that would act on this leader although the client meant its own node. Outside a
-        // transaction, only followers of earlier versions and plain TCP tunnels forward such commands.
+        // transaction, only a forwarded connection without frames carries such commands.
         if (client.isForwarded()
                 && (client.transaction() != null
                         ? command.changesNode(

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespParser;
-import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.socket.HalfCloseHandler;
@@ -362,21 +361,6 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
             resume();
         }
         return done;
-    }
-
-    // Tunneling
-
-    /** Tunnels the connection to another server, which gets the pending requests. */
-    void switchToTunnel(TcpTunnel tunnel) {
-        flush();
-        ByteBuf pendingInput = input.take();
-        if (pendingInput != null) {
-            tunnel.send(pendingInput);
-        }
-        updateMemoryAccounting();
-        // The tunnel goes after the TLS handler, if there is one.
-        context.pipeline().addBefore("resp", "tunnel", tunnel);
-        tunnel.start(context.pipeline().context(tunnel), input.isEnded());
     }
 
     // Output

@@ -175,8 +175,7 @@ final class RespConnectionInput {
     }
 
     /** Removes and returns all unexecuted input; null if there is none. The caller owns the buffer. */
-    @Nullable
-    ByteBuf take() {
+    private @Nullable ByteBuf take() {
         RespParser currentParser = parser;
         long start = pending.address();
         parser = null;

@@ -79,9 +79,6 @@ final class RespHeartbeatSender {
         if (line.startsWith(":")) {
             return Long.parseLong(line.substring(1));
         }
-        if (line.startsWith("-ERR Unrecognized REPLCONF option")) {
-            return MemberSessionClient.NO_EPOCH;
-        }
         throw new IllegalStateException("the leader refuses the heartbeat: " + line);
     }
 

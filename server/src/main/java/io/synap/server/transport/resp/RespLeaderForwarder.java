@@ -3,9 +3,7 @@ package io.synap.server.transport.resp;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
-import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
@@ -21,12 +19,13 @@ import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the clients of a follower to the leader. It uses a {@link RespUpstream}, which relays individual requests,
- * or a plain TCP tunnel if the cluster's feature level is too low for that. Confined to one event loop.
+ * Connects the clients of a follower to the leader, each through a {@link RespUpstream}, which relays individual
+ * requests. Confined to one event loop.
  *
  * <p>A connection is forwarded at the first command that the leader must execute. A handshake first sends the client's
  * address, credentials and connection state to the leader; see {@code RespReplicationCommands}. It also carries a
@@ -122,7 +121,7 @@ public final class RespLeaderForwarder {
     }
 
     private static List<String> relayCommand(RespClientState client, Server leader, Ticket ticket) {
-        List<String> command = new ArrayList<>(List.of(
+        return List.of(
                 "REPLCONF",
                 FORWARDED,
                 leader.token(),
@@ -130,16 +129,11 @@ public final class RespLeaderForwarder {
                 client.isResp3() ? "3" : "2",
                 client.name(),
                 client.libraryName(),
-                client.libraryVersion()));
-        String ticketText = ticket.text();
-        if (ticketText != null) {
-            command.add(ticketText);
-        }
-        return command;
+                client.libraryVersion(),
+                Objects.requireNonNull(ticket.text()));
     }
 
-    private static List<List<String>> handshakeCommands(
-            RespConnection connection, Server leader, Ticket ticket, boolean framed) {
+    private static List<List<String>> handshakeCommands(RespConnection connection, Server leader, Ticket ticket) {
         RespClientState client = connection.client();
         List<List<String>> commands = new ArrayList<>();
         commands.add(relayCommand(client, leader, ticket));
@@ -150,19 +144,14 @@ public final class RespLeaderForwarder {
         if (client.database() != 0) {
             commands.add(List.of("SELECT", Integer.toString(client.database())));
         }
-        if (connection.route().relaysClientIds()) {
-            String runId = connection.loop().shared().connectionRegistry().runId();
-            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), runId, Long.toString(client.id())));
-        }
+        String runId = connection.loop().shared().connectionRegistry().runId();
+        commands.add(List.of("REPLCONF", ORIGIN, leader.token(), runId, Long.toString(client.id())));
         if (connection.loop().settings().externalPort() != 0
-                && client.memberAddresses() == RedisClusterAddress.ADVERTISED
-                && connection.loop().node().featureLevel().allows(FeatureLevel.EXTERNAL_CLIENTS)) {
+                && client.memberAddresses() == RedisClusterAddress.ADVERTISED) {
             commands.add(List.of("REPLCONF", EXTERNAL, leader.token()));
         }
-        if (framed) {
-            commands.add(List.of(
-                    "REPLCONF", FRAMED, leader.token(), client.replyMode().name()));
-        }
+        commands.add(
+                List.of("REPLCONF", FRAMED, leader.token(), client.replyMode().name()));
         return commands;
     }
 
@@ -172,8 +161,7 @@ public final class RespLeaderForwarder {
      * @param retry looks for the leader again after a failure
      */
     private void handshake(RespConnection connection, Server leader, Ticket ticket, NetSocket socket, Runnable retry) {
-        boolean framed = connection.route().relaysRequests();
-        List<List<String>> commands = handshakeCommands(connection, leader, ticket, framed);
+        List<List<String>> commands = handshakeCommands(connection, leader, ticket);
         String expected = OK.repeat(commands.size());
         Buffer replies = Buffer.buffer();
         // The handshake gets the full leader timeout, because its replies wait for the leader's read barrier, which
@@ -198,10 +186,8 @@ public final class RespLeaderForwarder {
                     retry.run();
                 } else if (connection.isClosing()) {
                     var _ = socket.close();
-                } else if (framed) {
-                    startUpstream(connection, leader, ticket, socket);
                 } else {
-                    startTunnel(connection, leader, ticket, socket);
+                    startUpstream(connection, leader, ticket, socket);
                 }
             } else if (!expected.startsWith(text) || text.length() > HANDSHAKE_REPLY_BYTES_MAX) {
                 LOG.debug("the leader refuses a connection: {}", text);
@@ -212,7 +198,7 @@ public final class RespLeaderForwarder {
                 socket.close();
             }
         });
-        commands.forEach(command -> socket.write(encode(command)));
+        commands.forEach(command -> socket.write(Buffer.buffer(RespRequestEncoder.encode(command))));
     }
 
     private void startUpstream(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
@@ -232,24 +218,5 @@ public final class RespLeaderForwarder {
             }
         });
         connection.route().attachUpstreamAndResume(upstream);
-    }
-
-    private void startTunnel(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
-        TcpTunnel tunnel = new TcpTunnel(socket);
-        Runnable onLeaderLost = () -> {
-            ticket.revoke();
-            tunnel.close();
-        };
-        router.addInFlight(onLeaderLost, leader, ticket);
-        tunnel.onEnd(() -> router.removeInFlight(onLeaderLost));
-        String mode = connection.client().replyMode().clientReplyArgument();
-        if (!mode.isEmpty()) {
-            tunnel.send(VertxInternals.unwrap(encode(List.of("CLIENT", "REPLY", mode))));
-        }
-        connection.switchToTunnel(tunnel);
-    }
-
-    private static Buffer encode(List<String> command) {
-        return Buffer.buffer(RespRequestEncoder.encode(command));
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -46,8 +46,7 @@ class ClusterPipelineTimeoutTest {
                     "cluster.spare=" + (i == 1),
                     "cluster.nodes=" + nodes.subList(0, i + 1)));
         }
-        Eventually.until(() ->
-                members.stream().allMatch(each -> each.node().featureLevel().allows(FeatureLevel.MEMBER_LINK)));
+        Eventually.until(() -> members.getLast().node().role() == ReplicationRole.REPLICA);
         members.removeFirst().close();
 
         try (RespClient client = new RespClient(members.getFirst().respPort(), 60_000)) {

@@ -276,6 +276,17 @@ class ClusterRespRelayTest {
         }
     }
 
+    /** A node of 1.2 forwards like this until it has copied the feature level. */
+    @Test
+    void leaderServesAForwardedConnectionWithoutTicketOrFrames() throws IOException {
+        String token = Objects.requireNonNull(node(leader).leaderTracker()).token();
+
+        RespClient forwarded = connect(leader, "REPLCONF SYNAP-RELAY " + token + " 127.0.0.1:1 2 name library 1");
+
+        assertThat(call(forwarded, "SET unframed 1", "GET unframed")).isEqualTo("OK 1");
+        assertThat(call(forwarded, "SHUTDOWN")).contains("would address the leader");
+    }
+
     @Test
     void connectionsUsingMonitorOrWaitOrClientReplyOffSurviveLeadershipTransfer() throws IOException {
         List<RespClient> monitors = new ArrayList<>();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -36,8 +35,7 @@ class ClusterWithoutHttpTest {
         try (TestServer first = start(folder, "n0");
                 TestServer second = start(folder, "n1")) {
             for (TestServer member : List.of(first, second)) {
-                Eventually.untilAskingRarely(() -> "OK".equals(member.redis("SET", "a", "1"))
-                        && member.node().featureLevel().allows(FeatureLevel.MEMBER_LINK));
+                Eventually.untilAskingRarely(() -> "OK".equals(member.redis("SET", "a", "1")));
                 try (RespClient client = new RespClient(member.respPort(), 30_000)) {
                     assertThat(client.call("GET", "a")).isEqualTo("1");
                     assertThat(client.call("CONFIG", "GET", "port")).hasToString("[port, " + member.respPort() + "]");

@@ -39,7 +39,6 @@ final class GeneratedRequestIdTest {
         cluster.close();
     }
 
-    /** The row with the header 7 is what a follower of version 1.1 forwards. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         websocket | 'request_id':'7','generated_id':true,  |                   |   |
@@ -47,7 +46,6 @@ final class GeneratedRequestIdTest {
         websocket | 'request_id':'b',                      | 'request_id':'a', |   | b
         websocket | 'request_id':'c','generated_id':false, |                   |   | c
         http      | 'request_id':'7','generated_id':true,  |                   |   |
-        http      | 'request_id':'7','generated_id':true,  |                   | 7 |
         http      | 'request_id':'7','generated_id':true,  |                   | d | d
         http      | 'request_id':'7','generated_id':true,  | 'request_id':'e', |   | e
         http      | 'request_id':'f',                      |                   | d | f

@@ -57,35 +57,27 @@ public final class CommandEnvelopeRoutes {
             exchange.durability = durability;
         }
         CommandEnvelope.begin(exchange.out(), requestId);
-        IdOrigin origin = clientRequestId == null ? IdOrigin.HEADER : isGenerated ? IdOrigin.CLIENT : IdOrigin.USER;
-        EnvelopeCall call = new EnvelopeCall(exchange, requestId, origin, payload);
+        boolean isChosen = clientRequestId != null && !isGenerated;
+        EnvelopeCall call = new EnvelopeCall(exchange, requestId, isChosen, payload);
         commands.execute(exchange, name, session, call);
         if (!call.deferred) {
             call.end();
         }
     }
 
-    /** Where the id that the reply repeats comes from. */
-    private enum IdOrigin {
-        /** The envelope has no id, so it is that of the HTTP request. */
-        HEADER,
-        /** The client has made it up, and has marked it. */
-        CLIENT,
-        /** The user has chosen it. */
-        USER
-    }
-
     /** A command in an envelope over HTTP. */
     private static final class EnvelopeCall extends HttpCommandCall {
         private final String requestId;
-        private final IdOrigin origin;
+        /** Whether the user has put the id into the envelope. Otherwise it is generated, or that of the HTTP request. */
+        private final boolean isChosen;
+
         private final JsonObjectReader payload;
         private boolean deferred;
 
-        EnvelopeCall(HttpServerExchange exchange, String requestId, IdOrigin origin, JsonObjectReader payload) {
+        EnvelopeCall(HttpServerExchange exchange, String requestId, boolean isChosen, JsonObjectReader payload) {
             super(exchange, 0);
             this.requestId = requestId;
-            this.origin = origin;
+            this.isChosen = isChosen;
             this.payload = payload;
         }
 
@@ -134,13 +126,11 @@ public final class CommandEnvelopeRoutes {
         @Override
         public OperationRequester requester() {
             OperationRequester headers = exchange.requester();
-            if (origin == IdOrigin.USER) {
+            if (isChosen) {
                 return CommandEnvelope.requester(requestId, payload, headers);
             }
-            // A member of version 1.1 copies the envelope's id into X-Request-Id when it forwards the request.
-            boolean isCopied = origin == IdOrigin.CLIENT && headers.requestId().equals(requestId);
-            return isCopied || headers.requestId().isEmpty()
-                    ? CommandEnvelope.requesterFromArguments(payload, new OperationRequester("", headers.userId()))
+            return headers.requestId().isEmpty()
+                    ? CommandEnvelope.requesterFromArguments(payload, headers)
                     : CommandEnvelope.requester(null, payload, headers);
         }
     }

@@ -114,6 +114,9 @@ public final class RespReplicationCommands {
      *
      * <p>The token authenticates a cluster member. The ticket is a fencing token by which that member can revoke the
      * connection.
+     *
+     * <p>A node of 1.2 that has not copied the feature level yet sends no {@code SYNAP-ORIGIN} and no {@code SYNAP-FRAMES},
+     * and possibly no ticket. It then passes the client's bytes through unchanged.
      */
     private void replConf(RespCommandContext call) {
         if (call.is(1, RespLeaderForwarder.FORWARDED) && (call.count() == 8 || call.count() == 9)) {

@@ -259,8 +259,7 @@ public final class ConnectionBufferAccounting {
         // Progress is the output that the socket has accepted, plus the received request bytes if no output is pending.
         progressBytes =
                 written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : requestBytes);
-        // Any change counts as progress. The value can decrease, because a TCP tunnel to the leader adds unsent output
-        // that "written" does not include.
+        // Any change counts as progress.
         if (!expectsProgress || progressBytes != previousProgressBytes) {
             stalledSinceMillis = nowMillis;
             return false;

@@ -49,9 +49,6 @@ public record RelayCheckpoint(
     public static final int REPLY_OFF = 1 << 6;
     public static final int REPLY_SKIP = 1 << 7;
 
-    /** The client is in MONITOR mode. Only members of earlier versions forward MONITOR. */
-    public static final int MONITORING = 1 << 8;
-
     /** The state with which a connection continues at the next leader. */
     public record Session(
             boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {}
