@@ -121,6 +121,8 @@ class ReplicationServerTest {
     @Test
     void replicaWithoutItsPrimaryTakesNoPeriodicSnapshotUntilItIsPromoted() throws IOException {
         followWithRedis();
+        one.redis("SET", "after-the-full-sync", "1");
+        two.awaitCopyOf(one);
         one.close();
         two.close();
 
