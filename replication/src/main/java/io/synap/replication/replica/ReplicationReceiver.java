@@ -38,8 +38,9 @@ import org.slf4j.LoggerFactory;
  * While the local log or the history store has no capacity, the receiver stops reading, which applies backpressure to
  * the primary.
  *
- * <p>After an I/O error it reconnects in one second; after a permanent refusal or a full disk, in 30 seconds. An
- * operation that does not match the local data is fatal, and is reported to {@link ReplicaCallbacks#onFailure}.
+ * <p>After an I/O error it reconnects in one second; after a permanent refusal, a full disk or an unsupported version,
+ * in 30 seconds. An operation that does not match the local data is fatal, and is reported to
+ * {@link ReplicaCallbacks#onFailure}.
  */
 public final class ReplicationReceiver implements Closeable {
     /** Opens connections to the primary. */

@@ -30,9 +30,8 @@ public final class TcpTunnel extends HalfCloseHandler {
      * Starts relaying bytes.
      *
      * @param context this handler's context in the client's pipeline
-     * @param isInputEnded whether the client has already half-closed its connection
      */
-    public void start(ChannelHandlerContext context, boolean isInputEnded) {
+    public void start(ChannelHandlerContext context) {
         client = context;
         server.handler(bytes -> writeToClient(context, bytes));
         // Use the end handler: the close handler fires earlier, while a paused socket still buffers bytes.
@@ -43,9 +42,6 @@ public final class TcpTunnel extends HalfCloseHandler {
         server.exceptionHandler(failed -> close());
         server.resume();
         context.channel().config().setAutoRead(true);
-        if (isInputEnded) {
-            inputEnded();
-        }
     }
 
     /** Sets the action that runs when the client's connection closes. */

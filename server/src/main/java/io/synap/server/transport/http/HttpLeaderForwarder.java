@@ -594,6 +594,6 @@ final class HttpLeaderForwarder {
         });
         ChannelHandlerContext context = ProtocolUpgrade.prepare(exchange, tunnel);
         upgrade.complete(exchange, tunnel, new byte[0], listEntry);
-        tunnel.start(context, /* isInputEnded= */ false);
+        tunnel.start(context);
     }
 }
