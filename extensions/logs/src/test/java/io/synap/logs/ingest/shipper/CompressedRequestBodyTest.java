@@ -54,7 +54,8 @@ class CompressedRequestBodyTest {
     @Test
     void decompressionBombIsRejectedWithoutReservingHeap() throws IOException {
         assertRefused(ErrorCode.BODY_TOO_LARGE, () -> payload(gzip(new byte[BYTES_MAX + 1]), "gzip"));
-        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> snappy("ffffffff0f 0061"));
+        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> snappy("ffffffff07 0061"));
+        assertRefused(ErrorCode.MALFORMED, () -> snappy("ffffffff0f 0061"));
         assertRefused(ErrorCode.MALFORMED, () -> snappy("e807 0061"));
         assertThat(taken).isEmpty();
 
