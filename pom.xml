@@ -279,11 +279,6 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>io.vertx</groupId>
-        <artifactId>vertx-auth-jwt</artifactId>
-        <version>${version.vertx}</version>
-      </dependency>
-      <dependency>
         <groupId>org.bitbucket.b_c</groupId>
         <artifactId>jose4j</artifactId>
         <version>${version.jose4j}</version>

@@ -5,20 +5,19 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.security.TokenClaims;
+import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonObjectReader;
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.auth.JWTOptions;
-import io.vertx.ext.auth.PubSecKeyOptions;
-import io.vertx.ext.auth.User;
-import io.vertx.ext.auth.authentication.TokenCredentials;
-import io.vertx.ext.auth.jwt.JWTAuth;
-import io.vertx.ext.auth.jwt.JWTAuthOptions;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jose4j.jwa.AlgorithmFactoryFactory;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jwx.HeaderParameterNames;
+import org.jose4j.keys.HmacKey;
+import org.jose4j.lang.JoseException;
 
 /**
  * Signs and verifies tokens for browsers and other clients that keep no secret: JSON Web Tokens (RFC 7519) with HS256, checked
@@ -29,10 +28,11 @@ public final class JwtCodec {
     public static final int SECRET_CHARS_MIN = 32;
 
     private static final String ALGORITHM = "HS256";
+
     /** The tolerated clock skew. */
     static final long SKEW_SECONDS_MAX = 30;
 
-    /** Only longer tokens have compact grants. Releases that cannot read those refuse such a length too. */
+    /** Only longer tokens have compact grants. */
     private static final int PLAIN_TOKEN_CHARS_MAX = 8 * 1024;
 
     private static final int SUBJECT_CHARS_MAX = 256;
@@ -86,7 +86,6 @@ public final class JwtCodec {
     }
 
     private volatile String secret;
-    private volatile CompletableFuture<JWTAuth> signer;
     private final Clock clock;
     private final long defaultTtlSeconds;
     private final long ttlSecondsMax;
@@ -99,24 +98,11 @@ public final class JwtCodec {
      */
     public JwtCodec(String secret, long defaultTtlSeconds, long ttlSecondsMax, Clock clock) {
         this.secret = secret;
-        // Load the JWT library in the background: it takes 100 ms, which should not delay the server's start.
-        signer = CompletableFuture.supplyAsync(
-                () -> newSigner(secret),
-                work -> Thread.ofPlatform().name("synap-tokens").daemon().start(work));
+        // Initialize the library in the background: its 100 ms should delay neither the start nor an event loop.
+        Thread.ofPlatform().name("synap-tokens").daemon().start(AlgorithmFactoryFactory::getInstance);
         this.clock = clock;
         this.defaultTtlSeconds = defaultTtlSeconds;
         this.ttlSecondsMax = ttlSecondsMax;
-    }
-
-    private static JWTAuth newSigner(String secret) {
-        // The library needs a Vertx only for key stores. Its expiry check would use the system clock, so this class
-        // checks the times itself.
-        return JWTAuth.create(
-                null,
-                new JWTAuthOptions()
-                        .addPubSecKey(
-                                new PubSecKeyOptions().setAlgorithm(ALGORITHM).setBuffer(secret))
-                        .setJWTOptions(new JWTOptions().setIgnoreExpiration(true)));
     }
 
     String secret() {
@@ -125,7 +111,6 @@ public final class JwtCodec {
 
     /** Replaces the signing secret in memory; the change is not persisted. */
     void setSecret(String newSecret) {
-        signer = CompletableFuture.completedFuture(newSigner(newSecret));
         secret = newSecret;
     }
 
@@ -182,8 +167,21 @@ public final class JwtCodec {
     }
 
     private String encode(JsonObject claims) {
-        return signer.join()
-                .generateToken(claims, new JWTOptions().setAlgorithm(ALGORITHM).setNoTimestamp(true));
+        JsonWebSignature signature = newSignature();
+        signature.setHeader(HeaderParameterNames.TYPE, "JWT");
+        signature.setAlgorithmHeaderValue(ALGORITHM);
+        signature.setPayload(claims.encode());
+        try {
+            return signature.getCompactSerialization();
+        } catch (JoseException e) {
+            throw new IllegalStateException("a token cannot be signed", e);
+        }
+    }
+
+    private JsonWebSignature newSignature() {
+        JsonWebSignature signature = new JsonWebSignature();
+        signature.setKey(new HmacKey(secret.getBytes(StandardCharsets.UTF_8)));
+        return signature;
     }
 
     /**
@@ -195,8 +193,9 @@ public final class JwtCodec {
         if (token.length() > Authenticator.TOKEN_CHARS_MAX) {
             throw invalidToken("it is too long");
         }
-        JsonObjectReader claims = verifySignature(token);
+        byte[] payload = verifySignature(token);
         try {
+            JsonObjectReader claims = JsonObjectReader.of(BoundedJsonParser.read(payload));
             long issued = claims.integer(ISSUED);
             long expires = claims.integer(EXPIRES);
             checkTimes(issued, expires, claims.has(NOT_BEFORE) ? claims.integer(NOT_BEFORE) : issued);
@@ -242,16 +241,16 @@ public final class JwtCodec {
         }
     }
 
-    /** Verifies the signature and returns the claims. */
-    private JsonObjectReader verifySignature(String token) {
+    /** Verifies the signature and returns the claims as JSON. */
+    private byte[] verifySignature(String token) {
+        JsonWebSignature signature = newSignature();
         try {
-            // The future completes immediately, because no keys are fetched.
-            Future<User> user = signer.join().authenticate(new TokenCredentials(token));
-            if (user.succeeded()) {
-                JsonObject claims = user.result().attributes().getJsonObject("accessToken");
-                return AccountJson.fields(claims.getMap());
+            signature.setCompactSerialization(token);
+            if (ALGORITHM.equals(signature.getAlgorithmHeaderValue()) && signature.verifySignature()) {
+                return signature.getPayloadBytes();
             }
-        } catch (RuntimeException e) {
+        } catch (JoseException | RuntimeException _) {
+            // The library throws unchecked exceptions for a header of the wrong type.
             throw invalidToken("it is malformed");
         }
         throw invalidToken("it is not signed with the server's secret by " + ALGORITHM);

@@ -15,10 +15,15 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.control.account.AccountWriter.CreatedKey;
 import io.synap.server.control.account.AccountWriter.NewKey;
+import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.List;
 import javax.crypto.Mac;
@@ -28,6 +33,72 @@ import org.junit.jupiter.api.Test;
 /** Tokens that the server signs, and tokens as another program signs them. */
 final class JwtCodecTest {
     private static final String GRANTS = "[{\"resource\":\"stream:room-${user}\",\"actions\":[\"read\",\"write\"]}]";
+    private static final String SECRET_WITH_UMLAUT = "ein Schlüssel, den die Anwendung auch kennt";
+    private static final long NOW_MILLIS = 1_800_000_000_000L;
+
+    /** Signed by Synap 1.2 with that secret at that time. */
+    private static final String RELEASED_TOKEN =
+            "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJKw7xyZ2VuIiwiaWF0IjoxODAwMDAwMDAwLCJleHAiOjE4MDA"
+                    + "wMDAwNjAsInN5bmFwX2lzc3VlciI6ImtleS83IiwiZ3JhbnRzIjpbeyJyZXNvdXJjZSI6InN0cmVhbTpyb29tLTEiLCJhY3R"
+                    + "pb25zIjpbInJlYWQiXX1dLCJzeW5hcF9pYXRfbXMiOjE4MDAwMDAwMDAwMDAsInN5bmFwX3Jldl9tcyI6MTc5OTk5OTk5OTA"
+                    + "wMH0.4rFEJo7fQkGI3L8NQeuvKnALnzUKBD0zpi2bCp0FXEQ";
+
+    private final JwtCodec codec =
+            new JwtCodec(SECRET_WITH_UMLAUT, 60, 60, Clock.fixed(Instant.ofEpochMilli(NOW_MILLIS), ZoneOffset.UTC));
+
+    @Test
+    void tokenOfTheLatestReleaseIsAccepted() {
+        assertThat(codec.verify(RELEASED_TOKEN))
+                .isEqualTo(new JwtCodec.Claims(
+                        JwtCodec.idOf(RELEASED_TOKEN),
+                        "Jürgen",
+                        "key/7",
+                        List.of(grant("stream:room-1", "read")),
+                        NOW_MILLIS,
+                        NOW_MILLIS + 60_000,
+                        NOW_MILLIS - 1_000));
+    }
+
+    @Test
+    void tokenIsSignedAsTheLatestReleaseSignsIt() {
+        String token = codec.sign("Jürgen", "key/7", List.of(grant("stream:room-1", "read")), NOW_MILLIS - 1_000, 60);
+
+        // The order of a grant's fields differs between processes.
+        assertThat(new JsonObject(part(token, 1))).isEqualTo(new JsonObject(part(RELEASED_TOKEN, 1)));
+        assertThat(token).isEqualTo(signed(part(RELEASED_TOKEN, 0), part(token, 1), SECRET_WITH_UMLAUT));
+    }
+
+    private static String part(String token, int index) {
+        return new String(Base64.getUrlDecoder().decode(token.split("\\.", -1)[index]), StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void tokenWithAValidSignatureOfAnotherAlgorithmIsRejected() {
+        // HS512 needs a secret of this length.
+        String secret = SECRET.repeat(2);
+        codec.setSecret(secret);
+        String content = part(RELEASED_TOKEN, 1);
+
+        assertThat(codec.verify(signed("{\"alg\":\"HS256\"}", content, secret)).subject())
+                .isEqualTo("Jürgen");
+        assertThat(errorOf(() -> codec.verify(signed("{\"alg\":\"HS512\"}", content, secret, "HmacSHA512"))))
+                .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+    }
+
+    @Test
+    void tokenWithAHeaderOfTheWrongTypeOrAnUnknownCriticalHeaderIsRejected() {
+        String nested = "[".repeat(5_000) + "]".repeat(5_000);
+        for (String header : List.of(
+                nested,
+                "{\"alg\":" + nested + "}",
+                "{\"alg\":\"HS256\",\"crit\":" + nested + "}",
+                "{\"alg\":\"HS256\",\"crit\":[\"other\"],\"other\":1}")) {
+            String token = signed(header, part(RELEASED_TOKEN, 1), SECRET_WITH_UMLAUT);
+
+            assertThat(token.length()).isLessThan(Authenticator.TOKEN_CHARS_MAX);
+            assertThat(errorOf(() -> codec.verify(token))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+        }
+    }
 
     @Test
     void sessionTokenGrantsTheUsersPermissionsUntilThePasswordChanges() {
@@ -158,10 +229,14 @@ final class JwtCodecTest {
     }
 
     private static String signed(String header, String content, String secret) {
+        return signed(header, content, secret, "HmacSHA256");
+    }
+
+    private static String signed(String header, String content, String secret, String algorithm) {
         String signed = base64(header) + "." + base64(content);
         try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            Mac mac = Mac.getInstance(algorithm);
+            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), algorithm));
             byte[] signature = mac.doFinal(signed.getBytes(StandardCharsets.UTF_8));
             return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
         } catch (java.security.GeneralSecurityException e) {
