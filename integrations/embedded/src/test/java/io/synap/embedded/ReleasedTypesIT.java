@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class ReleasedTypesIT {
     @Test
-    void publicTypesOfEveryReleaseStillExist() throws IOException {
+    void publicTypesOfTheLatestReleaseStillExist() throws IOException {
         assertThat(PublicJavaTypes.removedSinceReleases("io.synap.embedded")).isEmpty();
     }
 }

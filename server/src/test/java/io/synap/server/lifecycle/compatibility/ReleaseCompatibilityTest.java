@@ -6,11 +6,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.server.Eventually;
+import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -22,7 +22,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,26 +33,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
 
 /**
- * Tests backward compatibility: the data of released versions loads completely, and all their public API names still
- * exist. Each folder of {@code released} holds one version:
+ * Tests backward compatibility: the data of every released version loads completely, and the public API names of the
+ * latest release still exist, unless the changelog announces their removal. Each folder of {@code released} holds one
+ * version:
  *
  * <ul>
- * <li>{@code data-*.zip}, a data directory after a clean shutdown and one after a kill, with {@code data-*.jsonl}, a
- * path and its expected response on each line;
- * <li>{@code surface.txt}, the API names, and {@code config.yml}, the settings;
- * <li>{@code values.schema.json}, the values of the Helm chart, if the version had one.
+ * <li>{@code data-*.zip}, data directories, for example after a clean shutdown and after a kill, and {@code backup.zip};
+ * <li>a {@code .jsonl} for each archive, with a path and its expected response on each line.
  * </ul>
+ *
+ * <p>Only the latest release also has {@code surface.txt}, the API names; {@code values.schema.json}, the values of the
+ * Helm chart; and {@code config.yml}, with which the archives of all versions are opened.
  */
 class ReleaseCompatibilityTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final Path REQUESTS = resources().resolve("requests.txt");
+    private static final Path RELEASED = Path.of("src/test/resources/released");
+    private static final Path LATEST = RELEASED.resolve("47417f3");
+    private static final String BACKUP = "backup";
 
     private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
-
-    /** The names whose removal has an upgrade step in CHANGELOG.md. */
-    private static final Pattern REMOVED = Pattern.compile("cli synap_queue_(tail|dead_remove)( .*)?");
 
     /** Fields that change over time or exist only at run time. */
     private static final Set<String> PASSING = Set.of(
@@ -84,45 +85,67 @@ class ReleaseCompatibilityTest {
     }
 
     static List<Path> versions() throws IOException {
-        try (Stream<Path> inside = Files.list(resources())) {
+        try (Stream<Path> inside = Files.list(RELEASED)) {
             return inside.filter(Files::isDirectory).sorted().toList();
         }
     }
 
     @ParameterizedTest
     @MethodSource("versions")
-    void currentBuildLoadsTheDataAndKeepsTheApiOfEveryEarlierRelease(Path version) throws Exception {
+    void currentBuildLoadsTheDataOfEveryRelease(Path version) throws Exception {
+        assertThat(changedResponses(version, LATEST)).isEmpty();
+    }
+
+    @Test
+    void currentBuildKeepsTheApiOfTheLatestRelease() throws Exception {
+        RemovalAnnouncements changelog = new RemovalAnnouncements(Files.readString(Path.of("../CHANGELOG.md")));
+
+        assertThat(changelog.missingFor(removedNames(LATEST))).isEmpty();
+        assertThat(HelmChartValues.brokenSince(LATEST.resolve(HelmChartValues.SCHEMA.getFileName())))
+                .isEmpty();
+    }
+
+    /** @param settings the version whose {@code config.yml} is used */
+    private List<String> changedResponses(Path version, Path settings) throws Exception {
         List<String> broken = new ArrayList<>();
-        for (String data : List.of("data-closed", "data-killed")) {
-            TestServer server = open(version, data);
-            try {
-                for (String line : Files.readAllLines(version.resolve(data + ".jsonl"))) {
+        for (String archive : archivesOf(version)) {
+            try (TestServer server = open(version, archive, settings)) {
+                for (String line : Files.readAllLines(version.resolve(archive + ".jsonl"))) {
                     JsonNode expected = MAPPER.readTree(line);
                     String path = expected.get(0).asText();
-                    compare(expected.get(1), client.ask(server, "GET " + path), data + " " + path, broken);
+                    compare(expected.get(1), client.ask(server, "GET " + path), archive + " " + path, broken);
                 }
-                if (data.equals("data-killed")) {
-                    Set<String> offered = namesOf(server);
-                    try (Stream<String> names = Files.lines(version.resolve("surface.txt"))) {
-                        names.filter(name -> !isOffered(name, offered)
-                                        && !REMOVED.matcher(name).matches())
-                                .forEach(name -> broken.add("gone: " + name));
-                    }
-                }
-            } finally {
-                server.close();
             }
         }
-        Path chartSchema = version.resolve(HelmChartValues.SCHEMA.getFileName());
-        if (Files.exists(chartSchema)) {
-            broken.addAll(HelmChartValues.brokenSince(chartSchema));
+        return broken;
+    }
+
+    private static List<String> archivesOf(Path version) throws IOException {
+        try (Stream<Path> files = Files.list(version)) {
+            List<String> archives = files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(".zip"))
+                    .map(name -> name.replace(".zip", ""))
+                    .sorted()
+                    .toList();
+            assertThat(archives).contains("data-closed", "data-killed");
+            return archives;
         }
-        assertThat(broken).isEmpty();
+    }
+
+    private List<String> removedNames(Path version) throws Exception {
+        try (TestServer server = open(version, "data-killed", version)) {
+            // The names were recorded after these reads, which can register metrics.
+            var _ = responsesOf(server);
+            Set<String> offered = namesOf(server);
+            return Files.readAllLines(version.resolve("surface.txt")).stream()
+                    .filter(name -> !isOffered(name, offered))
+                    .toList();
+        }
     }
 
     @Test
     void missingMessageIdOfQueuedJobIsBackfilledOnUpgrade() throws Exception {
-        TestServer server = open(resources().resolve("11f8138"), "data-closed");
+        TestServer server = open(RELEASED.resolve("11f8138"), "data-closed", LATEST);
         try {
             Eventually.holds(() -> client.ask(server, "GET /api/v1/jobs/runs/report:march")
                     .path("message_id")
@@ -138,22 +161,21 @@ class ReleaseCompatibilityTest {
     @Tag("ci")
     void currentBuildPassesTheCompatibilityCheckAgainstItsOwnDataAndApi() throws Exception {
         String name = System.getProperty("synap.release");
-        Path version = Files.createDirectory(
-                name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));
+        Path version = Files.createDirectory(name == null ? folder.resolve("record") : RELEASED.resolve(name));
         record(version);
 
-        currentBuildLoadsTheDataAndKeepsTheApiOfEveryEarlierRelease(version);
+        assertThat(changedResponses(version, version)).isEmpty();
+        assertThat(removedNames(version)).isEmpty();
     }
 
     private void record(Path version) throws Exception {
         Files.copy(Path.of("../config.yml"), version.resolve("config.yml"));
         Files.copy(HelmChartValues.SCHEMA, version.resolve(HelmChartValues.SCHEMA.getFileName()));
         Path data = folder.resolve("filled");
-        List<String> requests = Files.readAllLines(REQUESTS);
         TestServer server = TestServer.start(config(version, data, "persistence.fsync=always"));
         sealEvents(server);
         String member = "";
-        for (String request : requests) {
+        for (String request : requests()) {
             if (!request.startsWith("GET ")) {
                 String filled =
                         request.replace("$digits", "0123456789".repeat(30_000)).replace("$member_id", member);
@@ -165,21 +187,39 @@ class ReleaseCompatibilityTest {
             }
         }
         pack(data, version.resolve("data-killed.zip"));
+        Path backup = folder.resolve(BACKUP);
+        synap("backup", backup.toString(), "--server", "127.0.0.1:" + server.httpPort());
+        pack(backup, version.resolve(BACKUP + ".zip"));
         client.ask(server, "POST /snapshot");
         assertThat(server.stop()).isTrue();
         pack(data, version.resolve("data-closed.zip"));
-        for (String archive : List.of("data-closed", "data-killed")) {
-            server = open(version, archive);
-            List<String> answers = new ArrayList<>();
-            for (String request : requests) {
-                if (request.startsWith("GET ")) {
-                    answers.add(MAPPER.writeValueAsString(List.of(request.substring(4), client.ask(server, request))));
+        for (String archive : archivesOf(version)) {
+            try (TestServer opened = open(version, archive, version)) {
+                Files.write(version.resolve(archive + ".jsonl"), responsesOf(opened));
+                if (archive.equals("data-killed")) {
+                    Files.write(version.resolve("surface.txt"), namesOf(opened));
                 }
             }
-            Files.write(version.resolve(archive + ".jsonl"), answers);
-            Files.write(version.resolve("surface.txt"), namesOf(server));
-            server.close();
         }
+    }
+
+    private static List<String> requests() throws IOException {
+        return Files.readAllLines(RELEASED.resolve("requests.txt"));
+    }
+
+    /** Sends the reads among the requests, and returns the lines of a {@code .jsonl}. */
+    private List<String> responsesOf(TestServer server) throws Exception {
+        List<String> lines = new ArrayList<>();
+        for (String request : requests()) {
+            if (request.startsWith("GET ")) {
+                lines.add(MAPPER.writeValueAsString(List.of(request.substring(4), client.ask(server, request))));
+            }
+        }
+        return lines;
+    }
+
+    private static void synap(String... arguments) {
+        assertThat(new CommandLine(new RootCliCommand()).execute(arguments)).isZero();
     }
 
     /** Creates the room {@code archive}, whose first events are only in a history file. */
@@ -200,8 +240,10 @@ class ReleaseCompatibilityTest {
     /**
      * Starts a server on a copy of archived data. Its clock is set to the archive time, so leases and delays keep their
      * remaining duration.
+     *
+     * @param settings the version whose {@code config.yml} is used
      */
-    private TestServer open(Path version, String archive) throws IOException {
+    private TestServer open(Path version, String archive, Path settings) throws IOException {
         Path data = Files.createTempDirectory(folder, archive);
         Instant stored = Instant.MIN;
         try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
@@ -212,12 +254,17 @@ class ReleaseCompatibilityTest {
                 stored = written.isAfter(stored) ? written : stored;
             }
         }
+        if (archive.equals(BACKUP)) {
+            Path restored = Files.createTempDirectory(folder, "restored");
+            synap("restore", data.toString(), "--data", restored.toString());
+            data = restored;
+        }
         // Until the machine that made the record reboots, the server would take the earlier clock for a step of the
         // wall clock.
         Files.deleteIfExists(data.resolve(PersistedClock.NAME));
         // An archive knows seconds only, and the clock must not be behind what it timed.
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stored.plusSeconds(1)));
-        return TestServer.start(config(version, data), clock);
+        return TestServer.start(config(settings, data), clock);
     }
 
     private static void pack(Path data, Path archive) throws IOException {
@@ -270,10 +317,5 @@ class ReleaseCompatibilityTest {
         } else if (!expected.equals(actual)) {
             broken.add(where + " is " + (actual.isMissingNode() ? "gone" : actual) + ", not " + expected);
         }
-    }
-
-    private static Path resources() {
-        return Path.of(URI.create(Objects.requireNonNull(ReleaseCompatibilityTest.class.getResource("/released"))
-                .toString()));
     }
 }
