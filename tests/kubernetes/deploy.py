@@ -37,7 +37,7 @@ from network import Network, resolver_config
 
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child"]
 CHART = CHECKOUT / "docker/helm"
-RELEASES = ("11f8138", "3879e08")
+LAST_RELEASE = "47417f3"
 ADMIN_KEY = secrets.token_hex(16)
 ENV_FILE = f"SYNAP_AUTH_ADMIN_KEY={ADMIN_KEY}\nSYNAP_REPLICATION_SECRET={secrets.token_hex(16)}\n"
 METRICS_KEY = {"name": "prometheus", "permissions": [{"resource": "admin", "action": "read"}]}
@@ -199,7 +199,7 @@ class Release:
 
 
 def manifests(namespace: Namespace) -> None:
-    """The plain manifests are generated, those of each release can be upgraded, and Helm can adopt them. No pod runs."""
+    """The plain manifests are generated, those of the last release can be upgraded, and Helm can adopt them. No pod runs."""
     copy = shutil.copytree(CHECKOUT / "docker", namespace.folder / "docker", ignore=shutil.ignore_patterns("tls", ".env"))
     run(copy / "kubernetes/generate")
     run("diff", "--recursive", "--unified", "--exclude=tls", "--exclude=.env", CHECKOUT / "docker", copy)
@@ -221,11 +221,10 @@ def manifests(namespace: Namespace) -> None:
     namespace.api.call("PATCH", f"namespaces/{namespace.name}/resourcequotas/no-pods/status", {"status": quota})
     namespace.apply_manifests(with_g2=True)
     expected = specifications()
-    for commit in RELEASES:
-        namespace.kubectl("delete", "--kustomize", namespace.folder / "manifests")
-        namespace.apply_manifests(commit, with_g2=True)
-        namespace.apply_manifests(with_g2=True)
-        assert specifications() == expected, commit
+    namespace.kubectl("delete", "--kustomize", namespace.folder / "manifests")
+    namespace.apply_manifests(LAST_RELEASE, with_g2=True)
+    namespace.apply_manifests(with_g2=True)
+    assert specifications() == expected
 
     secret, tls = sorted((each["metadata"]["name"] for each in namespace.get("secrets")["items"]), key=len)
     values = f"--set=secret={secret},tls.secret={tls},image.tag=latest,cluster.groups={{g2}}"
@@ -282,7 +281,7 @@ def groups(namespace: Namespace) -> None:
 def upgrade(namespace: Namespace) -> None:
     """A cluster from the last release's manifests keeps its data and certificate through a rollout, and gets a fourth pod."""
     release = Release(namespace, "synap")
-    namespace.apply_manifests(RELEASES[-1])
+    namespace.apply_manifests(LAST_RELEASE)
     namespace.await_rollout()
     release.write()
     namespace.apply_manifests()

@@ -55,7 +55,6 @@ public final class TestEventLoops {
         Transport wanted = switch (name == null ? "auto" : name.toLowerCase(Locale.ROOT)) {
             case "nio" -> Transport.NIO;
             case "epoll" -> Transport.EPOLL;
-            case "io_uring" -> Transport.IO_URING;
             default -> Transport.nativeTransport();
         };
         return wanted == null || !wanted.available() ? Transport.NIO : wanted;

@@ -6,8 +6,6 @@ public enum Transport {
     AUTO,
     /** Native epoll, on Linux. */
     EPOLL,
-    /** Native io_uring, on Linux 5.14 or later, if it is permitted. */
-    IO_URING,
     /** The JDK's portable NIO transport. */
     NIO
 }

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Timeout;
 @Tag("nightly")
 final class ComposeClusterTest {
     /** The commit of the last release. {@code .ci/nightly} makes its image. */
-    private static final String RELEASE = "6988dda";
+    private static final String RELEASE = "47417f3";
 
-    private static final int RELEASED_FEATURE_LEVEL = 8;
+    private static final int RELEASED_FEATURE_LEVEL = 9;
     private static final int WRITES = 10_000;
     private static final int WRITES_PER_STEP = 300;
     private static final List<Integer> MEMBERS = List.of(1, 2, 3);
@@ -70,8 +70,12 @@ final class ComposeClusterTest {
         // In place of "docker compose build", which shares no layers with "docker build" and would take minutes.
         Programs.run("docker", "tag", ComposeProject.IMAGE, ComposeProject.PROJECT_IMAGE);
         MEMBERS.forEach(member -> compose.run("up --detach --wait synap" + member));
-        // It rises only when every member runs this version.
-        eventually("a higher feature level").until(() -> featureLevel() > RELEASED_FEATURE_LEVEL);
+        String image = Programs.run("docker", "image", "inspect", "--format", "{{.Id}}", ComposeProject.IMAGE);
+        for (int member : MEMBERS) {
+            String container = compose.run("ps --quiet synap" + member);
+            assertThat(Programs.run("docker", "container", "inspect", "--format", "{{.Image}}", container))
+                    .isEqualTo(image);
+        }
     }
 
     private void killLeader(Writers writers) {
