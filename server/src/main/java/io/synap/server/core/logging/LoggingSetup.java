@@ -135,7 +135,7 @@ public final class LoggingSetup {
         levels.put("com.hazelcast.kubernetes.KubernetesClient", Level.WARN);
         levels.put("io.vertx.core.eventbus.impl.clustered", Level.ERROR);
         levels.put("io.synap", serverLevel);
-        LoggerAliases.resolve(config.levels()).forEach((name, level) -> levels.put(name, level(level)));
+        config.levels().forEach((name, level) -> levels.put(name, level(level)));
         // A logger without a level inherits the level of its package.
         context.getLoggerList().forEach(logger -> logger.setLevel(levels.get(logger.getName())));
         levels.forEach((name, level) -> context.getLogger(name).setLevel(level));

@@ -13,7 +13,6 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
-import io.synap.replication.raft.RaftNode;
 import io.synap.server.config.LoggingConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tls.OutboundTls;
@@ -175,27 +174,6 @@ class LoggingSetupTest {
         LoggingSetup.setLevels(context, config());
         assertThat(http.isDebugEnabled()).isFalse();
         assertThat(vertx.isDebugEnabled()).isFalse();
-    }
-
-    @Test
-    void logLevelConfiguredUnderAFormerClassNameStillApplies() {
-        Logger raft = context.getLogger(RaftNode.class);
-        for (String name : List.of("io.synap.replication.consensus", "io.synap.replication.consensus.Consensus")) {
-            LoggingSetup.setLevels(context, config("logging.levels={io.synap.replication: warn, " + name + ": debug}"));
-            assertThat(raft.isDebugEnabled()).as(name).isTrue();
-            assertThat(log.isDebugEnabled()).isFalse();
-
-            LoggingSetup.setLevels(
-                    context, config("logging.levels={io.synap.replication.raft: warn, " + name + ": debug}"));
-            assertThat(raft.isInfoEnabled()).as(name).isFalse();
-        }
-    }
-
-    @Test
-    void everyFormerLoggerNameMapsToAnExistingClass() {
-        assertThat(LoggerAliases.load().values())
-                .isNotEmpty()
-                .allMatch(name -> getClass().getResource("/" + name.toString().replace('.', '/') + ".class") != null);
     }
 
     @Test
