@@ -61,7 +61,9 @@ public final class ServerCommandDescriptors {
                     "How long to record, at most 300,000; 30,000 by default. The reply comes afterwards.")
             .atLeast(Profiler.DURATION_MILLIS_MIN);
     public static final Field PROFILE_EVENT = string(
-                    "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
+                    "event",
+                    "What to sample: Java code (default), CPU time with the JDK's experimental sampler, or allocations"
+                            + " on the heap.")
             .oneOf("cpu", "java", "alloc");
     public static final Field COLLAPSED_STACKS = flag("collapsed", "Also return collapsed stacks.");
 

@@ -8,7 +8,10 @@ import jdk.jfr.consumer.RecordedEvent;
 
 /** The events of Java Flight Recorder that a profile can be made of. Immutable. */
 enum JfrSampleType {
-    /** Samples each thread by its CPU time, including native code and the kernel. Available only on Linux. */
+    /**
+     * Samples each thread by its CPU time, including native code and the kernel. Available only on Linux. The JDK marks
+     * it as experimental, so it is never a default.
+     */
     CPU_TIME("jdk.CPUTimeSample", "microseconds"),
     /** Samples the threads that are executing Java code. */
     EXECUTION("jdk.ExecutionSample", "samples"),

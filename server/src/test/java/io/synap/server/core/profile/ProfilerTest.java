@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +51,15 @@ class ProfilerTest {
     @Test
     void profilingIsRejectedWhenDiskSpaceIsLow() {
         assertThatThrownBy(() -> Profiler.ensureDiskSpace(64 << 20)).hasMessage("64 MiB are free, but 192 are needed");
+    }
+
+    @Test
+    void defaultSamplerIsNotTheExperimentalOne() {
+        try (TestServer server = TestServer.inMemory()) {
+            JsonNode profile = server.ask("POST /api/v1/profile?duration_ms=100");
+
+            assertThat(profile.path("sampler").asText()).isEqualTo("execution");
+        }
     }
 
     @ParameterizedTest

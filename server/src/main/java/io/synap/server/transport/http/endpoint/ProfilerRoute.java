@@ -21,7 +21,7 @@ final class ProfilerRoute {
             throw JsonObjectReader.invalid("'duration_ms' must be from " + Profiler.DURATION_MILLIS_MIN + " to "
                     + Profiler.DURATION_MILLIS_MAX + " (5 minutes)");
         }
-        String event = Objects.requireNonNullElse(query.textOrNull(ServerCommandDescriptors.PROFILE_EVENT), "cpu");
+        String event = Objects.requireNonNullElse(query.textOrNull(ServerCommandDescriptors.PROFILE_EVENT), "java");
         Profiler profiler =
                 new Profiler(event, Duration.ofMillis(millis), query.flag(ServerCommandDescriptors.COLLAPSED_STACKS));
         exchange.await(profiler.start(), json -> exchange.out().raw(json));
