@@ -41,7 +41,7 @@ import picocli.CommandLine;
  * version:
  *
  * <ul>
- * <li>{@code data-*.zip}, data directories, for example after a clean shutdown and after a kill, and {@code backup.zip};
+ * <li>{@code data-*.zip}, data directories, for example after a shutdown and after a kill, and {@code backup.zip};
  * <li>a {@code .jsonl} for each archive, with a path and its expected response on each line.
  * </ul>
  *
