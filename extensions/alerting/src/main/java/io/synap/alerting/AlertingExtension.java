@@ -11,7 +11,6 @@ import io.synap.alerting.notification.NotificationSettings;
 import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.GrantorCheck;
@@ -60,9 +59,9 @@ public final class AlertingExtension implements Extension {
                 context.get(HttpAndMailTransport.class),
                 context.get(ServerMetricSource.class),
                 context.get(GrantorCheck.class));
-        logs.files().addRemovalListener(alerts::removeExamplesOf);
+        logs.files().addRemovalListener(alerts::removeTextOf);
         logs.projects().addRemovalListener(alerts::removeProject);
-        alerts.register(handlers, context.get(ExtensionFeatureLevel.class));
+        alerts.register(handlers);
         return alerts;
     }
 }

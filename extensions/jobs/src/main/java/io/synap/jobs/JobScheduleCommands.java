@@ -20,7 +20,6 @@ import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.AsyncCall;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -50,9 +49,6 @@ final class JobScheduleCommands {
     private static final int SCHEDULES_MAX = 1000;
     private static final int SCHEDULES_PER_TYPE_MAX = 100;
     private static final int PAYLOAD_BYTES_MAX = 8 << 10;
-    /** The server's {@code FeatureLevel.SCHEDULE_OVERLAP}. A leader of an earlier version would ignore the setting. */
-    private static final int OVERLAP_FEATURE_LEVEL = 9;
-
     private static final long TIME_MAX = Instant.parse("9000-01-01T00:00:00Z").toEpochMilli();
     /**
      * A schedule position further in the future than this stems from a wrong clock, and is reset when the schedule is
@@ -73,7 +69,6 @@ final class JobScheduleCommands {
     private final JobStore jobStore;
     private final JobScheduler scheduler;
     private final JobRunCommands runCommands;
-    private final ExtensionFeatureLevel features;
     private final Runnable onChange;
 
     JobScheduleCommands(
@@ -81,9 +76,7 @@ final class JobScheduleCommands {
             JobStore jobStore,
             JobScheduler scheduler,
             JobRunCommands runCommands,
-            ExtensionFeatureLevel features,
             Runnable onChange) {
-        this.features = features;
         this.store = store;
         this.jobStore = jobStore;
         this.scheduler = scheduler;
@@ -207,9 +200,6 @@ final class JobScheduleCommands {
     private JobSchedule save(JobStore.Contents contents, JobSchedule before, JobSchedule requested) {
         long now = store.nowMillis();
         var _ = requireFutureTick(requested.cronExpression(), now);
-        if (requested.skipsOverlap()) {
-            features.use(OVERLAP_FEATURE_LEVEL);
-        }
         long resumeAfterMillis = before.position().afterMs();
         // A resumed or retimed schedule does not catch up on past ticks.
         if (before.paused()

@@ -1,7 +1,6 @@
 package io.synap.jobs;
 
 import io.synap.client.error.SynapClientException;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
@@ -42,9 +41,7 @@ public final class JobService implements ExtensionService {
      * @param removeProject removes a project with all it has, if it passes the test
      */
     public record Dependencies(
-            RequestRollupJob rollups,
-            BiPredicate<String, Predicate<LogProjectDefinition>> removeProject,
-            ExtensionFeatureLevel features) {}
+            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
 
     private final JobCounters counters;
     private final JobStore jobStore;
@@ -96,7 +93,7 @@ public final class JobService implements ExtensionService {
         runCommands.register(ordered, groupCommit);
         new JobReportCommand(store, jobStore, runs, runTracker).register(ordered, groupCommit);
         new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(ordered);
-        new JobScheduleCommands(store, jobStore, scheduler, runCommands, dependencies.features(), schedulerLoop::wake)
+        new JobScheduleCommands(store, jobStore, scheduler, runCommands, schedulerLoop::wake)
                 .register(ordered, groupCommit);
     }
 

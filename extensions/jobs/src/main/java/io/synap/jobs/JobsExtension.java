@@ -7,7 +7,6 @@ import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
@@ -56,10 +55,7 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(HttpAndMailTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Dependencies(
-                        context.get(RequestRollupJob.class),
-                        logs.projects()::hardDeleteIf,
-                        context.get(ExtensionFeatureLevel.class)),
+                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::hardDeleteIf),
                 handlers);
     }
 }

@@ -16,7 +16,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.RoomSettings;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -64,12 +63,6 @@ final class NotificationChannelCommands {
     private static final String REDACTED = "***";
     private static final String PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
 
-    /**
-     * The feature level (a version of the stored format) that custom headers, and channel types with their own payload
-     * format such as Slack, require.
-     */
-    private static final int CUSTOM_HTTP_FEATURE_LEVEL = 6;
-
     /** The types of channel that take each argument. */
     private static final Map<String, List<String>> TYPES_BY_ARGUMENT = Map.of(
             "room",
@@ -97,14 +90,10 @@ final class NotificationChannelCommands {
     /** Returns the ids of the rules that use a channel, given the project and the channel id. */
     private final BiFunction<String, String, List<String>> rulesUsingChannel;
 
-    private final ExtensionFeatureLevel features;
-
     NotificationChannelCommands(
             LogProjectStore store,
             NotificationDispatcher dispatcher,
-            BiFunction<String, String, List<String>> rulesUsingChannel,
-            ExtensionFeatureLevel features) {
-        this.features = features;
+            BiFunction<String, String, List<String>> rulesUsingChannel) {
         this.store = store;
         this.metadata = store.metadata();
         this.dispatcher = dispatcher;
@@ -201,11 +190,6 @@ final class NotificationChannelCommands {
         }
         checkCredentials(previous, channel, request);
         dispatcher.check(channel);
-        if (!channel.headers().isEmpty()
-                || !(channel.url().isEmpty() || channel.type().equals(NotificationChannel.WEBHOOK))) {
-            // Custom headers, and HTTP channel types other than plain webhooks, are unknown to older server versions.
-            features.use(CUSTOM_HTTP_FEATURE_LEVEL);
-        }
         if (request.has(ROOM)) {
             authorizeAndCreateRoom(request.caller(), channel.room());
         }

@@ -8,7 +8,6 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.http.HttpAndMailTransport;
@@ -75,10 +74,8 @@ public final class NotificationDispatcher {
      * @param rulesUsingChannel gives the ids of the rules of a project that notify a channel
      */
     public void register(
-            ExtensionHandler.Registry handlers,
-            BiFunction<String, String, List<String>> rulesUsingChannel,
-            ExtensionFeatureLevel features) {
-        new NotificationChannelCommands(store, this, rulesUsingChannel, features).register(handlers);
+            ExtensionHandler.Registry handlers, BiFunction<String, String, List<String>> rulesUsingChannel) {
+        new NotificationChannelCommands(store, this, rulesUsingChannel).register(handlers);
         new NotificationDeliveryCommands(store, this).register(handlers);
         new AlertSilenceCommands(store).register(handlers);
         handlers.add(

@@ -4,7 +4,6 @@ import io.synap.alerting.notification.AlertCounters;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
-import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.GrantorCheck;
@@ -80,9 +79,9 @@ public final class AlertService implements ExtensionService {
                 new NotificationDispatcher(store, counters, settings, outboundTransport, grantors, this::firingAlerts);
     }
 
-    public void register(ExtensionHandler.Registry handlers, ExtensionFeatureLevel features) {
+    public void register(ExtensionHandler.Registry handlers) {
         new AlertRuleCommands(store, this, dispatcher).register(handlers);
-        dispatcher.register(handlers, this::rulesUsingChannel, features);
+        dispatcher.register(handlers, this::rulesUsingChannel);
     }
 
     private List<String> rulesUsingChannel(String project, String channel) {

@@ -99,8 +99,8 @@ public final class RequestRecordEncoder {
     }
 
     /**
-     * Converts a row event from {@link #toEvent} to the columnar format, which needs feature level (data format
-     * version) 7. Returns the original if it is no larger or exceeds the columnar limits.
+     * Converts a row event from {@link #toEvent} to the columnar format. Returns the original if it is no larger or
+     * exceeds the columnar limits.
      */
     static NewEvent<byte[]> toColumnarIfSmaller(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);

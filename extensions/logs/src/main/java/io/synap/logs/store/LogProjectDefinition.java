@@ -23,10 +23,7 @@ public record LogProjectDefinition(
         long memoryBytes,
         long evictedMillis) {
 
-    /**
-     * Whether old records and requests move to disk. Such a project requires feature level (data format version) 7, so
-     * its records can use the columnar encoding of that level.
-     */
+    /** Whether old records and requests move to disk. They then use the columnar encoding. */
     public boolean hasHistory() {
         return memoryBytes > 0;
     }

@@ -121,8 +121,6 @@ public record LogProjectStore(
             createRequestRoom(project);
         }
         for (RoomHandle room : hasRequests ? List.of(rooms.records(), requests) : List.of(rooms.records())) {
-            // Reset memory_bytes only if it was set, because sending any value, even 0, raises the feature level (the
-            // data format version).
             if (!project.hasHistory() && room.history().memoryBytesMax() > 0) {
                 room.getOrCreate(RoomSettings.unchanged(), 0);
             }

@@ -86,10 +86,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         this(entry, patternId, template, LokiStreamLabels.NONE);
     }
 
-    /**
-     * Encodes records in the columnar format, which needs feature level (data format version) 7. Falls back to
-     * {@link #encodeJsonLines} if they exceed that format's limits.
-     */
+    /** Encodes records in the columnar format, or by {@link #encodeJsonLines} if they exceed its limits. */
     public static byte[] encodeColumns(List<LogRecord> records) {
         return RecordColumnEncoder.encode(records).orElseGet(() -> encodeJsonLines(records));
     }

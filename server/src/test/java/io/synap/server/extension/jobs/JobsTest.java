@@ -276,7 +276,7 @@ class JobsTest {
                 SERVER.component(JobCounters.class),
                 outboundTransport,
                 (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false, _ -> {}),
+                new JobService.Dependencies(Map::of, (_, _) -> false),
                 (_, _) -> {});
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");

@@ -214,7 +214,7 @@ class SchedulesTest {
                 new JobCounters(),
                 NOWHERE,
                 (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false, _ -> {}),
+                new JobService.Dependencies(Map::of, (_, _) -> false),
                 (_, _) -> {});
         deposed.start();
         try {

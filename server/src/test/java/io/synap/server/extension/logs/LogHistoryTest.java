@@ -16,7 +16,6 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
 import java.nio.file.Path;
@@ -183,13 +182,11 @@ class LogHistoryTest {
     }
 
     @Test
-    void inMemoryProjectKeepsTheOldStorageFormatUntilDiskTieringIsEnabled() {
-        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
+    void inMemoryProjectStoresRowsUntilDiskTieringIsEnabled() {
         try (LogServerFixture server = start("logs.history_memory_bytes=0")) {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();
         }
         try (LogServerFixture server = start()) {
-            FeatureLevel level = server.node().featureLevel();
             LogProjectRooms rooms = server.store().rooms("shop");
             RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + "shop");
             JsonNode renamed = server.send("PUT", SHOP, "{\"name\":\"Shop\"}").ok();
@@ -197,13 +194,11 @@ class LogHistoryTest {
             sendRequests(server, 100);
             assertThat(renamed.has("memory_bytes")).isFalse();
             assertThat(renamed.path("retention_bytes").asLong()).isPositive();
-            assertThat(level.inUse()).isLessThan(FeatureLevel.HISTORY);
 
             server.send("PUT", SHOP, "{\"memory_bytes\":1048576}").ok();
             upload(server, SHOP, 4);
             sendRequests(server, 200);
 
-            assertThat(level.inUse()).isEqualTo(FeatureLevel.HISTORY);
             assertThat(formats(rooms.records())).containsExactly(false, true);
             assertThat(formats(requests)).containsExactly(false, true);
             assertThat(exportedRecords(server)).isEqualTo(7);

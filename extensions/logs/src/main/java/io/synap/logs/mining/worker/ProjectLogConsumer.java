@@ -126,11 +126,7 @@ final class ProjectLogConsumer {
     /** The stream id of the last input event that this consumer processed; empty before the first. */
     private String lastProcessedStreamId = "";
 
-    /**
-     * Whether records use the columnar encoding. It is used only if the record room has on-disk history enabled, which
-     * implies that every cluster member's version can read it. A standalone worker cannot check their versions
-     * directly.
-     */
+    /** Whether records use the columnar encoding, as they do in a room with on-disk history. */
     private boolean writesColumns;
 
     private boolean hasChanges;
