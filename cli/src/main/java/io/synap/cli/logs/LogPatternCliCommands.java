@@ -64,8 +64,12 @@ final class LogPatternCliCommands {
                     return EDITED.print(run, run.call(run.has(UNDO) ? "logs.undo_split" : "logs.split_pattern"));
                 });
         patterns.command("remine", "Mine the patterns again, from the retained records.", PROJECT)
+                .with(CliParameter.flag(
+                        "--reset-counts",
+                        "reset_counts",
+                        "Discard the counts of expired records, so that their patterns are regrouped too."))
                 .calls("logs.remine", EDITED)
-                .confirm("Replace the counts of %s by those of its retained records?");
+                .confirm("Regroup the patterns of %s?");
         return patterns;
     }
 

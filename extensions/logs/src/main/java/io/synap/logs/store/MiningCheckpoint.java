@@ -12,8 +12,11 @@ import java.util.Set;
  * @param number the checkpoint's sequence number
  * @param inputOffset the committed offset: the first input event not yet counted
  * @param controlOffset the offset of the last applied {@link MiningControlMessage}, such as a pattern edit
- * @param remineOffset the next records offset during re-mining; otherwise -1
+ * @param remineOffset during re-mining, the patterns do not count the records from this offset to {@code remineEnd};
+ *     otherwise -1
  * @param remineEnd the exclusive stream id at which re-mining ends
+ * @param remineSubtracts whether re-mining is in its first phase, which moves the offset backwards
+ * @param nextRemineEnd the end of the re-mining that follows this one; empty if none
  * @param purgedPatterns the edited patterns that may come from a purged source. Those without entries are removed at
  *     the end of re-mining
  * @param lines the total over all sources, including deleted ones
@@ -32,6 +35,8 @@ public record MiningCheckpoint(
         long controlOffset,
         long remineOffset,
         String remineEnd,
+        boolean remineSubtracts,
+        String nextRemineEnd,
         Set<Long> purgedPatterns,
         long lines,
         long entries,
@@ -44,11 +49,12 @@ public record MiningCheckpoint(
         List<Long> obsolete,
         Map<Long, Refusal> refusals) {
     /** The state before the first checkpoint. */
-    public static final MiningCheckpoint NONE =
-            new MiningCheckpoint(0, 0, 0, -1, "", Set.of(), 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
+    public static final MiningCheckpoint NONE = new MiningCheckpoint(
+            0, 0, 0, -1, "", false, "", Set.of(), 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
 
     public MiningCheckpoint {
-        // Checkpoints of earlier versions lack this field.
+        // Checkpoints of earlier versions lack these fields.
+        nextRemineEnd = Objects.requireNonNullElse(nextRemineEnd, "");
         purgedPatterns = Objects.requireNonNullElse(purgedPatterns, Set.of());
     }
 

@@ -13,6 +13,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomSettings;
+import io.synap.client.room.Trim;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Feed;
 import io.synap.client.transport.Transport;
@@ -323,6 +324,43 @@ class ProjectLogConsumerTest {
 
         assertThat(bodies()).containsExactly("first", "third");
         assertThat(rooms.readSourceProgress()).containsOnlyKeys("kept");
+    }
+
+    @Test
+    void reminingAndPurgingKeepTheCountsOfExpiredRecordsDespiteRestartsAndNewLines() {
+        Random random = new Random(TestSeed.get());
+        List<String> lines = List.of("cache is full", "session 7 was opened", "session 8 was opened");
+        send("app", List.of("this line has expired"));
+        send("app", lines);
+        finish(consumer(MEMORY));
+        var _ = rooms.records().trim(new Trim.KeepEvents(0));
+        long sent = 1 + lines.size();
+        ProjectLogConsumer consumer = consumer(MEMORY);
+        for (int round = 0; round < 40; round++) {
+            for (int batch = 0; batch < 5; batch++, sent += lines.size()) {
+                send("app", lines);
+            }
+            send("file" + round, List.of("cache is full", "patient Zelda was admitted"));
+            if (round >= 10) {
+                control(MiningControlMessage.PURGE_SOURCE, "file" + (round - 10));
+            }
+            if (random.nextInt(4) == 0) {
+                control(MiningControlMessage.REMINE, "");
+            }
+            var _ = consumer.processNextPage();
+            if (random.nextInt(3) == 0) {
+                consumer.commit();
+                consumer = consumer(MEMORY);
+            }
+        }
+        IntStream.range(30, 40).forEach(round -> control(MiningControlMessage.PURGE_SOURCE, "file" + round));
+
+        finish(consumer);
+
+        assertThat(countedByPatterns()).isEqualTo(sent);
+        assertThat(rooms.patterns().map(event -> new String(event.value(), UTF_8)))
+                .hasSize(3)
+                .noneMatch(pattern -> pattern.contains("Zelda"));
     }
 
     @Test

@@ -3,9 +3,13 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.Trim;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -66,6 +70,77 @@ final class HardDeleteTest {
         assertThat(get("/patterns").path("data")).hasSize(1);
         assertThat(get(shared).toString()).contains("Payments").doesNotContain("987654");
         assertThat(get(shared).path("count").asInt()).isEqualTo(4);
+    }
+
+    private void expireAllRecords() {
+        var _ = server.store().rooms(project.project()).records().trim(new Trim.KeepEvents(0));
+    }
+
+    private Map<String, Integer> counts() {
+        return get("/patterns")
+                .path("data")
+                .valueStream()
+                .collect(Collectors.toMap(
+                        pattern -> pattern.path("template").asText(),
+                        pattern -> pattern.path("count").asInt()));
+    }
+
+    @Test
+    void patternsKeepTheCountsOfExpiredRecordsOfOtherFiles() {
+        upload(KEPT + AnalysisFixture.log(2, _ -> "WARN the cache is cold"));
+        expireAllRecords();
+        upload(KEPT);
+        String file = upload(WRONG + AnalysisFixture.log(2, _ -> "ERROR order 987654 could not be charged"));
+
+        remove(file);
+
+        assertThat(counts()).isEqualTo(Map.of("order <*> could not be charged", 8, "the cache is cold", 2));
+        JsonNode shared = get("/patterns/" + patternWith("charged"));
+        assertThat(shared.toString()).contains("order 0").doesNotContain("987654");
+        assertThat(shared.path("timeline").findValues("count").stream()
+                        .mapToInt(JsonNode::asInt)
+                        .sum())
+                .isEqualTo(8);
+    }
+
+    @Test
+    void textOfAnExpiredFileGoesWhileTheCountsOfOtherExpiredFilesStay() {
+        List<String> copies = List.of(upload(WRONG), upload(WRONG));
+        upload(KEPT + AnalysisFixture.log(2, _ -> "WARN the cache is cold"));
+        String file = upload(AnalysisFixture.log(2, _ -> "ERROR order 987654 could not be charged"));
+        expireAllRecords();
+
+        copies.forEach(this::remove);
+        remove(file);
+
+        assertThat(counts()).hasSize(2).containsEntry("the cache is cold", 2);
+        assertThat(get("/patterns/" + patternWith("cold")).path("examples")).isNotEmpty();
+        assertThat(get("/patterns/" + patternWith("charged")).toString()).doesNotContain("987654");
+    }
+
+    @Test
+    void remineKeepsTheCountsOfExpiredRecordsUnlessItResetsThem() {
+        upload(KEPT + AnalysisFixture.log(2, _ -> "WARN the cache is cold"));
+        expireAllRecords();
+        upload(KEPT);
+        send("POST", "/patterns/" + patternWith("charged") + "/split", "{'variable':1}");
+
+        remine("{}");
+        remine("{}");
+
+        assertThat(counts())
+                .hasSize(6)
+                .containsEntry("the cache is cold", 2)
+                .containsEntry("order 3 could not be charged", 1)
+                .containsEntry("order <*> could not be charged", 4);
+        remine("{'reset_counts':true}");
+        assertThat(counts().values().stream().mapToInt(count -> count).sum()).isEqualTo(4);
+    }
+
+    private void remine(String json) {
+        send("POST", "/patterns/remine", json);
+        LogProjectRooms rooms = server.store().rooms(project.project());
+        Eventually.until(() -> rooms.backlog().length() == 0 && rooms.checkpoint().remineOffset() < 0);
     }
 
     @Test

@@ -26,6 +26,7 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MiningCheckpoint;
 import io.synap.logs.store.MiningControlMessage;
 import io.synap.protocol.command.Permission;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -154,7 +155,7 @@ public final class LogPatternCommands {
             return null;
         }
         return rooms.records()
-                .first(From.offset(checkpoint.remineOffset()))
+                .first(checkpoint.remineSubtracts() ? From.first() : From.offset(checkpoint.remineOffset()))
                 .map(LogProjectRooms::receivedMillis)
                 .orElse(null);
     }
@@ -213,7 +214,9 @@ public final class LogPatternCommands {
      */
     private ExtensionReply remine(ExtensionRequest request) {
         LogProjectRooms rooms = rooms(request);
-        boolean applied = rooms.sendControlMessageAndWait(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)
+        String mode = request.flag(LogPatternDescriptors.RESET_COUNTS) ? MiningControlMessage.RESET_COUNTS : "";
+        boolean applied = rooms.sendControlMessageAndWait(
+                        MiningControlMessage.REMINE, mode.getBytes(StandardCharsets.UTF_8), APPLY_TIMEOUT)
                 && rooms.awaitCheckpoint(checkpoint -> checkpoint.remineOffset() < 0, APPLY_TIMEOUT)
                                 .remineOffset()
                         < 0;

@@ -105,6 +105,7 @@ public final class LogPatternRegistry {
     public Mined add(String message, long timeMillis, long receivedMillis, String level, String body) {
         return countEntry(
                 "",
+                "",
                 miner.add(message, body, Map.of(), LogEntryLevel.of(level)),
                 timeMillis,
                 receivedMillis,
@@ -113,20 +114,78 @@ public final class LogPatternRegistry {
     }
 
     /**
-     * Counts a parsed entry, or a stored record after {@link #resetForRemining}. The record's former pattern id then redirects to
-     * the entry's pattern, unless another pattern owns that id.
+     * Counts a parsed entry, or a stored record during re-mining. The record's former pattern id then redirects to the
+     * entry's pattern, unless another pattern owns that id.
      *
      * @param formerId empty if the record has none
      */
-    public Mined add(String formerId, ParsedLogEntry entry, long receivedMillis) {
-        long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
+    public Mined add(String source, String formerId, ParsedLogEntry entry, long receivedMillis) {
         return countEntry(
+                source,
                 formerId,
                 miner.add(entry),
-                millis,
+                timeMillis(entry, receivedMillis),
                 receivedMillis,
                 entry.level().text(),
                 entry.body());
+    }
+
+    private static long timeMillis(ParsedLogEntry entry, long receivedMillis) {
+        return entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
+    }
+
+    /**
+     * Subtracts a stored record from the pattern that has counted it. That is the pattern which it matches, a pattern
+     * which that one was split from, or the pattern of its id. No pattern has counted it if its own was evicted. It adds
+     * at most one pattern to {@link #changedCount}.
+     */
+    public void subtract(String patternId, ParsedLogEntry entry, long receivedMillis) {
+        LogPattern pattern = miner.add(entry);
+        LogMessageTokens tokens = miner.lastMessageTokens();
+        PatternRegistryEntry candidate = registerAndApplyPendingMerges(pattern);
+        if (tokens.tryMergeTokensToMatch(pattern.tokens())) {
+            candidate = findOrCreateSplitChild(candidate, tokens);
+        }
+        tokens.releaseMessage();
+        while (candidate != null && !trySubtract(candidate, entry, receivedMillis)) {
+            candidate =
+                    candidate.splitFrom.isEmpty() ? null : trackedPatterns.get(SmallHashSets.ofId(candidate.splitFrom));
+        }
+        PatternRegistryEntry named = candidate == null ? trackedPatterns.get(SmallHashSets.ofId(patternId)) : null;
+        if (named != null) {
+            var _ = trySubtract(named, entry, receivedMillis);
+        }
+        compressOrEvictIfFull();
+    }
+
+    private boolean trySubtract(PatternRegistryEntry trackedPattern, ParsedLogEntry entry, long receivedMillis) {
+        long millis = timeMillis(entry, receivedMillis);
+        String level = entry.level().text();
+        boolean hasCounted = trackedPattern.statistics().mayHaveCounted(millis, receivedMillis, level);
+        if (hasCounted) {
+            trackedPatterns.openForUpdate(trackedPattern).statistics.subtractEntry(millis, receivedMillis, level);
+        }
+        return hasCounted;
+    }
+
+    /**
+     * Clears the examples and values of the patterns that may quote a source, and all statistics of those that no other
+     * source has used. {@link #regroup} then removes the latter. Returns whether there are any.
+     *
+     * @param beforeChange runs before each pattern that is added to {@link #changedCount}
+     */
+    public boolean forget(PurgedSource source, Runnable beforeChange) {
+        List<PatternRegistryEntry> quoting = trackedPatterns.all().stream()
+                .filter(entry -> entry.statistics().mayQuote(source))
+                .toList();
+        for (PatternRegistryEntry entry : quoting) {
+            beforeChange.run();
+            if (!trackedPatterns.openForUpdate(entry).statistics.forget(source)) {
+                entry.clearStatistics();
+            }
+            trackedPatterns.updateHeapUsage(entry);
+        }
+        return !quoting.isEmpty();
     }
 
     /**
@@ -136,7 +195,13 @@ public final class LogPatternRegistry {
      * @param formerId the entry's pattern id before re-mining; empty if none
      */
     private Mined countEntry(
-            String formerId, LogPattern pattern, long timeMillis, long receivedMillis, String level, String body) {
+            String source,
+            String formerId,
+            LogPattern pattern,
+            long timeMillis,
+            long receivedMillis,
+            String level,
+            String body) {
         LogMessageTokens tokens = miner.lastMessageTokens();
         PatternRegistryEntry trackedPattern = registerAndApplyPendingMerges(pattern);
         // Variable values can be read by position only if the message's tokens align with the template.
@@ -144,7 +209,7 @@ public final class LogPatternRegistry {
         trackedPattern = isAligned ? findOrCreateSplitChild(trackedPattern, tokens) : trackedPattern;
         trackedPattern.lastUse = ++lruClock;
         PatternRegistryEntry.OpenState state = trackedPatterns.openForUpdate(trackedPattern);
-        state.statistics.recordEntry(timeMillis, receivedMillis, level, body);
+        state.statistics.recordEntry(source, timeMillis, receivedMillis, level, body);
         state.statistics.recordVariableValues(tokens, isAligned ? state.variables : 0);
         tokens.releaseMessage();
         if (!formerId.isEmpty()
@@ -279,12 +344,27 @@ public final class LogPatternRegistry {
      * patterns to {@link #changedCount}.
      */
     public void resetForRemining() {
-        miner = newMiner();
         for (PatternRegistryEntry trackedPattern : List.copyOf(trackedPatterns.all())) {
             if (trackedPattern.isEdited()) {
                 var _ = trackedPatterns.openForUpdate(trackedPattern);
-                trackedPattern.restart(miner);
+                trackedPattern.clearStatistics();
                 trackedPatterns.updateHeapUsage(trackedPattern);
+            } else {
+                trackedPatterns.remove(trackedPattern);
+            }
+        }
+        regroup();
+    }
+
+    /**
+     * Removes the unedited patterns without entries, after the retained records were subtracted and before they are
+     * re-mined. A pattern that counts expired records keeps its template, because those cannot be regrouped.
+     */
+    public void regroup() {
+        miner = newMiner();
+        for (PatternRegistryEntry trackedPattern : List.copyOf(trackedPatterns.all())) {
+            if (trackedPattern.isEdited() || trackedPattern.count() > 0) {
+                trackedPattern.moveTo(miner);
             } else {
                 trackedPatterns.remove(trackedPattern);
             }

@@ -173,9 +173,13 @@ final class PatternRegistryEntry {
         Arrays.stream(other.formerIds).forEach(this::addFormerId);
     }
 
-    /** Clears the statistics and registers the pattern with another miner. This entry must be open. */
-    void restart(PatternMiner miner) {
+    /** This entry must be open. */
+    void clearStatistics() {
         open = newOpenState(new PatternStatistics());
+    }
+
+    /** Registers the pattern with another miner. */
+    void moveTo(PatternMiner miner) {
         pattern = pattern == null ? null : miner.restore(id, tokenizedTemplate, pattern.toStored());
         setOverrides(overrides);
     }

@@ -48,13 +48,15 @@ final class PatternStatistics {
     private final List<Example> examples = new ArrayList<>(1);
 
     private final List<PatternVariableStats> variables = new ArrayList<>(0);
+    private final PatternSources sources = new PatternSources();
+
     /** A bit mask of the token positions of {@link #variables}. */
     private long positions;
 
     private long count;
     private long firstMillis;
     private long lastMillis;
-    /** The epoch minute in which the last example was received. */
+    /** The latest epoch minute in which an example was received. */
     private long exampleMinute;
 
     /**
@@ -63,7 +65,8 @@ final class PatternStatistics {
      * @param timeMillis the entry's own timestamp; the receive time is used if it is 0 or less
      * @param body the entry's full text, which may be kept as an example
      */
-    void recordEntry(long timeMillis, long receivedMillis, String level, String body) {
+    void recordEntry(String source, long timeMillis, long receivedMillis, String level, String body) {
+        sources.add(source);
         long time = timeMillis <= 0 ? receivedMillis : timeMillis;
         timeline.add(time, receivedMillis);
         // Ignore a far-future timestamp, which would freeze the last-seen time.
@@ -71,10 +74,53 @@ final class PatternStatistics {
         addOccurrences(seenMillis, seenMillis, 1);
         levelCounts[Math.max(0, LEVELS.indexOf(level))]++;
         // Sample the first entries, then one whenever the count reaches a power of two, and one per minute.
-        if (count <= EXAMPLES_MAX || Long.bitCount(count) == 1 || receivedMillis / MINUTE_MILLIS != exampleMinute) {
-            exampleMinute = receivedMillis / MINUTE_MILLIS;
+        if (count <= EXAMPLES_MAX
+                || Long.bitCount(count) == 1
+                || receivedMillis / MINUTE_MILLIS > exampleMinute
+                || examples.isEmpty()) {
+            exampleMinute = Math.max(exampleMinute, receivedMillis / MINUTE_MILLIS);
             addExample(new Example(time, PatternStrings.truncate(body, 0, body.length(), EXAMPLE_CHARS_MAX)));
         }
+    }
+
+    boolean mayHaveCounted(long timeMillis, long receivedMillis, String level) {
+        return levelCounts[Math.max(0, LEVELS.indexOf(level))] > 0
+                && timeline.covers(timeMillis <= 0 ? receivedMillis : timeMillis, receivedMillis);
+    }
+
+    /**
+     * Subtracts an entry that it {@link #mayHaveCounted}. Values cannot be subtracted, so the statistics of the variables
+     * are cleared.
+     */
+    void subtractEntry(long timeMillis, long receivedMillis, String level) {
+        timeline.subtract(timeMillis <= 0 ? receivedMillis : timeMillis, receivedMillis);
+        levelCounts[Math.max(0, LEVELS.indexOf(level))]--;
+        count--;
+        variables.clear();
+        positions = 0;
+    }
+
+    /** Whether the template, the examples or the values may come from this source. */
+    boolean mayQuote(PurgedSource source) {
+        return sources.lists(source.id()) || (sources.hasUnlisted() && hasReceivedSince(source.firstMillis()));
+    }
+
+    /** Removes the examples and the values. Returns whether another source has used the pattern, so that it may stay. */
+    boolean forget(PurgedSource source) {
+        examples.clear();
+        variables.clear();
+        positions = 0;
+        List<PatternTimeline.Bucket> buckets = timeline.buckets();
+        if (!buckets.isEmpty()) {
+            long endMillis = buckets.stream()
+                    .mapToLong(bucket -> bucket.startMs() + bucket.widthMs())
+                    .max()
+                    .orElseThrow();
+            lastMillis = Math.min(lastMillis, endMillis - 1);
+            firstMillis = Math.min(lastMillis, Math.max(firstMillis, buckets.getFirst().startMs()));
+        }
+        boolean isLastEntryLater = exampleMinute > source.lastMillis() / MINUTE_MILLIS;
+        return sources.remove(source.id(), !source.hasExpiredEntries(), isLastEntryLater) && count > 0;
     }
 
     private void addOccurrences(long first, long last, long occurrences) {
@@ -164,6 +210,7 @@ final class PatternStatistics {
             levelCounts[i] += other.levelCounts[i];
         }
         timeline.addAll(other.timeline);
+        sources.addAll(other.sources);
         exampleMinute = Math.max(exampleMinute, other.exampleMinute);
         other.examples.reversed().forEach(this::addExample);
     }
@@ -235,7 +282,7 @@ final class PatternStatistics {
     }
 
     int estimateHeapBytes() {
-        int bytes = FIXED_BYTES + timeline.bytes();
+        int bytes = FIXED_BYTES + timeline.bytes() + sources.bytes();
         for (Example example : examples) {
             bytes += EXAMPLE_BYTES + PatternStrings.bytes(example.text());
         }
@@ -274,12 +321,13 @@ final class PatternStatistics {
             variable.write(json);
         }
         json.writeEndArray();
+        sources.write(json);
         json.writeEndArray();
     }
 
     /**
      * Reads the array that {@link #write} produces: first time, time span, level counts, timeline, example minute,
-     * examples, variable positions and variables.
+     * examples, variable positions, variables and sources.
      */
     static PatternStatistics decompress(byte[] compressed) {
         JsonNode json = SnakeCaseJson.read(DECOMPRESSOR.decompress(compressed), JsonNode.class);
@@ -300,6 +348,7 @@ final class PatternStatistics {
         }
         statistics.positions = json.path(6).longValue();
         json.path(7).forEach(variable -> statistics.variables.add(PatternVariableStats.read(variable)));
+        statistics.sources.read(json.path(8));
         return statistics;
     }
 }

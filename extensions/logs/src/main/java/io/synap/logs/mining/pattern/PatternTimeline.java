@@ -62,12 +62,42 @@ final class PatternTimeline {
     /** The buckets, indexed by {@code lane * TIERS + tier}. */
     private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(LANE_FAR + 1) * TIERS];
 
-    void add(long timeMillis, long receivedMillis) {
+    private static int lane(long timeMillis, long receivedMillis) {
         long skewMillis = timeMillis - receivedMillis;
-        int lane = skewMillis < -NEAR_MILLIS || skewMillis > NEAR_MILLIS
+        return skewMillis < -NEAR_MILLIS || skewMillis > NEAR_MILLIS
                 ? LANE_FAR
                 : skewMillis > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
-        int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
+    }
+
+    private static int minute(long timeMillis) {
+        return Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
+    }
+
+    /** Returns the index of the finest tier with a bucket that covers an entry, or -1. */
+    private int coveringTier(long timeMillis, long receivedMillis) {
+        int first = lane(timeMillis, receivedMillis) * TIERS;
+        for (int tier = 0; tier < TIERS; tier++) {
+            SortedCountMap buckets = tiers[first + tier];
+            if (buckets != null && buckets.find(minute(timeMillis) / WIDTH_MINUTES[tier]) >= 0) {
+                return first + tier;
+            }
+        }
+        return -1;
+    }
+
+    boolean covers(long timeMillis, long receivedMillis) {
+        return coveringTier(timeMillis, receivedMillis) >= 0;
+    }
+
+    /** Subtracts an entry that the timeline {@link #covers}. */
+    void subtract(long timeMillis, long receivedMillis) {
+        int index = coveringTier(timeMillis, receivedMillis);
+        tier(index).decrement(minute(timeMillis) / WIDTH_MINUTES[index % TIERS]);
+    }
+
+    void add(long timeMillis, long receivedMillis) {
+        int lane = lane(timeMillis, receivedMillis);
+        int minute = minute(timeMillis);
         SortedCountMap hours = tiers[lane * TIERS + 1];
         // If this hour is already rolled up, count the entry there.
         if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {

@@ -50,6 +50,14 @@ final class SortedCountMap {
         counts[index] = count;
     }
 
+    /** Subtracts one from the count of a key that is present, and removes the key at 0. */
+    void decrement(int key) {
+        int index = find(key);
+        if (--counts[index] == 0) {
+            var _ = remove(index, index + 1);
+        }
+    }
+
     /** Removes the entries in an index range and returns the sum of their counts. */
     long remove(int from, int to) {
         long sum = 0;

@@ -91,7 +91,7 @@ final class LineBatchMiner {
     private void mine(ParsedLogEntry parsed, LokiStreamLabels labels) {
         ParsedLogEntry entry = source.withTime(parsed);
         try {
-            LogPatternRegistry.Mined pattern = patterns.add("", entry, receivedMillis);
+            LogPatternRegistry.Mined pattern = patterns.add(batch.source(), "", entry, receivedMillis);
             if (patterns.lastEntryWasFirstOfPattern()) {
                 newPatternIndexes.add(Integer.toString(records.size()));
             }

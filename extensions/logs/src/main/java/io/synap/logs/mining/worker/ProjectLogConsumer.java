@@ -18,7 +18,6 @@ import io.synap.logs.parse.LogLineBatcher;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectRooms;
-import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningCheckpoint;
 import io.synap.logs.store.MiningControlMessage;
@@ -28,10 +27,8 @@ import io.synap.protocol.error.SynapException;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -88,6 +85,7 @@ final class ProjectLogConsumer {
 
     private final long parserBytesMax;
     private final LogPatternRegistry patterns;
+    private final PatternReminer reminer;
     /** The sources by id, least recently active first. */
     private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
 
@@ -112,15 +110,6 @@ final class ProjectLogConsumer {
 
     /** The input offset of the last control message processed. */
     private long controlOffset;
-
-    /** The next offset to re-mine in the record room; -1 if no re-mining is in progress. */
-    private long remineOffset;
-
-    /** The stream id at which re-mining stops, exclusive. */
-    private String remineEndStreamId;
-
-    /** See {@link MiningCheckpoint#purgedPatterns}. */
-    private final Set<Long> purgedPatterns;
 
     private long evictedPatterns;
     /** The stream id of the last input event that this consumer processed; empty before the first. */
@@ -153,9 +142,8 @@ final class ProjectLogConsumer {
         checkpointNumber = last.number();
         inputOffset = last.inputOffset();
         controlOffset = last.controlOffset();
-        remineOffset = last.remineOffset();
-        remineEndStreamId = last.remineEnd();
-        purgedPatterns = new HashSet<>(last.purgedPatterns());
+        reminer = new PatternReminer(
+                rooms.records(), patterns, last, this::beforeReminingChange, this::reportUnreadableEvent);
         evictedPatterns = last.evictedPatterns();
     }
 
@@ -251,13 +239,13 @@ final class ProjectLogConsumer {
             }
         }
         flushRecords();
-        if (remineOffset >= 0) {
+        if (reminer.isRunning()) {
             remineNextPage();
         }
         if (System.nanoTime() - dirtySinceNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_LINGER_MILLIS)) {
             commit();
         }
-        return page.more() || remineOffset >= 0;
+        return page.more() || reminer.isRunning();
     }
 
     private EventPage<byte[]> read(RoomHandle room, long offset) {
@@ -305,7 +293,7 @@ final class ProjectLogConsumer {
         miner.mine();
         if (!miner.records.isEmpty()) {
             // Report no first occurrences during re-mining, which resets the counts of known patterns.
-            String newPatternIndexes = remineOffset < 0 ? miner.newPatternIndexes.toString() : "";
+            String newPatternIndexes = reminer.isRunning() ? "" : miner.newPatternIndexes.toString();
             recordAppender.add(
                     new LogRecordAppender.Batch(
                             batch.source(), event.streamId(), receivedMillis, miner.records, newPatternIndexes),
@@ -345,7 +333,8 @@ final class ProjectLogConsumer {
         byte[] data = event.data().orElse(new byte[0]);
         switch (control) {
             case EDIT -> applyEditOrRecordRefusal(data, event.offset());
-            case REMINE -> startRemining(event.streamId());
+            case REMINE ->
+                reminer.start(event.streamId(), new String(data, UTF_8).equals(MiningControlMessage.RESET_COUNTS));
             case FORGET_SOURCE -> removeSource(new String(data, UTF_8));
             case PURGE_SOURCE -> purge(new String(data, UTF_8), event);
         }
@@ -368,8 +357,8 @@ final class ProjectLogConsumer {
     }
 
     /**
-     * Purges a source's records, and rebuilds the patterns, whose templates, examples and values quote them. The request fails if events are unreadable, because they may belong to the source, and
-     * retrying here would block the input.
+     * Purges a source's records, and rebuilds the patterns, whose templates, examples and values quote them. The
+     * request fails if events are unreadable, because they may belong to the source, and retrying here would block the input.
      */
     private void purge(String source, RoomEvent<byte[]> request) {
         if (!StorageCalls.runIgnoring(
@@ -383,26 +372,8 @@ final class ProjectLogConsumer {
 
     private void removeRecordsAndRemine(String source, String beforeId) {
         LogSourceParseState parseState = sources.get(source);
-        long firstMillis = parseState == null ? 0 : parseState.progress().firstMillis();
-        long removedBatches = rooms.records()
-                .removeAllPresent(rooms.records()
-                        .events(parseState == null ? From.first() : From.streamId(firstMillis + "-0"))
-                        .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
-                        .filter(event -> RawLineBatch.sourceOf(event).equals(source))
-                        .map(RoomEvent::offset));
+        reminer.purge(source, parseState == null ? null : parseState.progress(), beforeId);
         removeSource(source);
-        // A repeated request must not restart the re-mining for which it waits.
-        if (parseState != null || removedBatches > 0) {
-            // During re-mining, the statistics do not yet show which patterns the source has used.
-            purgedPatterns.addAll(patterns.editedPatternsUsedSince(remineOffset < 0 ? firstMillis : 0));
-            startRemining(beforeId);
-        }
-    }
-
-    private void startRemining(String endStreamId) {
-        patterns.resetForRemining();
-        remineOffset = 0;
-        remineEndStreamId = endStreamId;
     }
 
     private void removeSource(String source) {
@@ -435,51 +406,17 @@ final class ProjectLogConsumer {
         }
     }
 
-    /** Re-mines one page of the records stored before the request. Later records are counted as they arrive. */
     private void remineNextPage() {
-        EventPage<byte[]> page = StorageCalls.find(
-                        ErrorCode.HISTORY_UNREADABLE, () -> read(rooms.records(), remineOffset))
-                .orElseGet(this::skipUnreadable);
-        boolean hasMore = page.more();
-        for (RoomEvent<byte[]> event : page.events()) {
-            if (!StreamIds.isBefore(event.streamId(), remineEndStreamId)) {
-                hasMore = false;
-                break;
-            }
-            commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
-            remineEvent(event);
-            remineOffset = event.offset() + 1;
-            markDirty();
-        }
-        if (!hasMore) {
-            commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
-            patterns.removeUnused(purgedPatterns);
-            purgedPatterns.clear();
-            remineOffset = -1;
-            markDirty();
+        reminer.step();
+        markDirty();
+        if (!reminer.isRunning()) {
             commit();
         }
     }
 
-    private EventPage<byte[]> skipUnreadable() {
-        List<RoomEvent<byte[]>> next =
-                rooms.records().firstReadable(remineOffset).stream().toList();
-        if (next.isEmpty() || next.getFirst().offset() > remineOffset) {
-            reportUnreadableEvent(rooms.records().name() + "/" + remineOffset, "a history file is damaged or missing");
-        }
-        return new EventPage<>(next, OptionalLong.empty(), !next.isEmpty());
-    }
-
-    private void remineEvent(RoomEvent<byte[]> event) {
-        try {
-            for (LogRecord record : LogRecord.decode(event)) {
-                if (!record.patternId().isEmpty()) {
-                    var _ = patterns.add(record.patternId(), record.entry(), LogProjectRooms.receivedMillis(event));
-                }
-            }
-        } catch (RuntimeException e) {
-            reportUnreadableEvent(event.id(), e.toString());
-        }
+    private void beforeReminingChange() {
+        markDirty();
+        commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
     }
 
     private void reportUnreadableEvent(String event, String reason) {
@@ -518,9 +455,11 @@ final class ProjectLogConsumer {
                 ++checkpointNumber,
                 inputOffset,
                 controlOffset,
-                remineOffset,
-                remineEndStreamId,
-                purgedPatterns,
+                reminer.offset(),
+                reminer.endStreamId(),
+                reminer.subtracts(),
+                reminer.nextEndStreamId(),
+                reminer.purgedPatterns(),
                 total.lines,
                 total.entries,
                 total.bytes,

@@ -30,7 +30,7 @@ class Version0PatternsTest {
         ParsedLogEntry entry = new LogStreamParser("")
                 .parse(List.of(RawLogLine.of(line)), ZoneOffset.UTC, now)
                 .getFirst();
-        return project.registry.add("", entry, now);
+        return project.registry.add("app", "", entry, now);
     }
 
     @Test
@@ -81,7 +81,7 @@ class Version0PatternsTest {
         String stored = project.add(message);
 
         project.registry.resetForRemining();
-        project.registry.add(stored, ParsedLogEntry.unparsed(message), 1);
+        project.registry.add("app", stored, ParsedLogEntry.unparsed(message), 1);
 
         assertThat(project.details(stored).path("template").asText()).isEqualTo("\"GET /cart\" 5xx <*>");
     }

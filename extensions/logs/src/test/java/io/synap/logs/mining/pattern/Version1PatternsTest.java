@@ -38,7 +38,7 @@ class Version1PatternsTest {
         String stored = project.add(message);
 
         project.registry.resetForRemining();
-        project.registry.add(stored, ParsedLogEntry.unparsed(message), 1);
+        project.registry.add("app", stored, ParsedLogEntry.unparsed(message), 1);
 
         assertThat(project.details(stored).path("template").asText()).isEqualTo("job <*> \"Printer has no paper\"");
     }

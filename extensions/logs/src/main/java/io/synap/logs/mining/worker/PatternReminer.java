@@ -1,0 +1,258 @@
+package io.synap.logs.mining.worker;
+
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.storage.StreamIds;
+import io.synap.logs.mining.pattern.LogPatternRegistry;
+import io.synap.logs.mining.pattern.PurgedSource;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.MiningCheckpoint;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.protocol.error.ErrorCode;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds a project's patterns from its retained records, and purges sources. Confined to the thread of its
+ * {@link ProjectLogConsumer}, which stores its state in the checkpoint.
+ *
+ * <p>Patterns also count records that have expired, so re-mining has two phases. The first subtracts the retained
+ * records from their patterns, the newest first. The patterns without entries are then removed, and the second phase
+ * mines the records again, the oldest first. This order keeps the retention from removing a record between the phases.
+ * If no record has expired, clearing all counts replaces the first phase.
+ *
+ * <p>In both phases, the patterns count all records except those from {@link #offset} to {@link #endStreamId}.
+ */
+final class PatternReminer {
+    private static final int PAGE_EVENTS = 16;
+
+    private final RoomHandle records;
+    private final LogPatternRegistry patterns;
+
+    /** Runs before the patterns of one batch change. It commits if they might not fit into the checkpoint. */
+    private final Runnable beforeChange;
+
+    /** Gets the id of an event that cannot be read, and the reason. */
+    private final BiConsumer<String, String> unreadableListener;
+
+    // These fields are described in MiningCheckpoint.
+    private long offset;
+    private String endStreamId;
+    private boolean subtracts;
+    private String nextEndStreamId;
+    private final Set<Long> purgedPatterns;
+
+    PatternReminer(
+            RoomHandle records,
+            LogPatternRegistry patterns,
+            MiningCheckpoint checkpoint,
+            Runnable beforeChange,
+            BiConsumer<String, String> unreadableListener) {
+        this.records = records;
+        this.patterns = patterns;
+        this.beforeChange = beforeChange;
+        this.unreadableListener = unreadableListener;
+        offset = checkpoint.remineOffset();
+        endStreamId = checkpoint.remineEnd();
+        subtracts = checkpoint.remineSubtracts();
+        nextEndStreamId = checkpoint.nextRemineEnd();
+        purgedPatterns = new HashSet<>(checkpoint.purgedPatterns());
+    }
+
+    boolean isRunning() {
+        return offset >= 0;
+    }
+
+    long offset() {
+        return offset;
+    }
+
+    String endStreamId() {
+        return endStreamId;
+    }
+
+    boolean subtracts() {
+        return subtracts;
+    }
+
+    String nextEndStreamId() {
+        return nextEndStreamId;
+    }
+
+    Set<Long> purgedPatterns() {
+        return purgedPatterns;
+    }
+
+    /** Starts to re-mine the records before this stream id. Later records are counted as they arrive. */
+    void start(String end, boolean resetsCounts) {
+        RoomInfo room = records.info();
+        if (resetsCounts || isComplete(room)) {
+            patterns.resetForRemining();
+            offset = 0;
+            subtracts = false;
+        } else if (isRunning()) {
+            nextEndStreamId = end;
+            return;
+        } else {
+            offset = room.nextOffset();
+            subtracts = true;
+        }
+        endStreamId = end;
+        nextEndStreamId = "";
+    }
+
+    /** Whether the room has all its records. Both retention and eviction remove the oldest first. */
+    private static boolean isComplete(RoomInfo room) {
+        return room.length() == 0 ? room.entriesAdded() == 0 : room.firstOffset() == 0;
+    }
+
+    /**
+     * Removes a source's records and its text from the patterns, and starts to re-mine the other records, which provide
+     * the examples and values again.
+     *
+     * @param progress null if the source is unknown, as in a repeated request
+     */
+    void purge(String source, @Nullable LogSourceProgress progress, String beforeId) {
+        boolean wasComplete = isComplete(records.info());
+        // During re-mining, the statistics do not show when a pattern was last used.
+        long firstMillis = progress == null || isRunning() ? 0 : progress.firstMillis();
+        Iterator<List<RoomEvent<byte[]>>> pages = records.events(
+                        progress == null ? From.first() : From.streamId(progress.firstMillis() + "-0"))
+                .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
+                .filter(event -> RawLineBatch.sourceOf(event).equals(source))
+                .gather(Gatherers.windowFixed(PAGE_EVENTS))
+                .iterator();
+        boolean isKnown = progress != null || pages.hasNext();
+        long subtracted = 0;
+        while (pages.hasNext()) {
+            List<RoomEvent<byte[]>> page = pages.next();
+            // The removal comes first, so that a repeated request cannot subtract a record twice.
+            records.removeAllPresent(page.stream().map(RoomEvent::offset));
+            for (RoomEvent<byte[]> event : page) {
+                subtracted += wasComplete ? 0 : subtractIfCounted(event);
+            }
+        }
+        boolean hasExpired = progress == null || subtracted < progress.entries();
+        long lastMillis = progress == null ? Long.MAX_VALUE : progress.lastMillis();
+        if (isKnown) {
+            purgedPatterns.addAll(patterns.editedPatternsUsedSince(firstMillis));
+        }
+        // A repeated request finds nothing, and so does not restart the re-mining for which it waits.
+        if (wasComplete && isKnown) {
+            start(beforeId, /* resetsCounts= */ true);
+        } else if (patterns.forget(
+                        new PurgedSource(source, isKnown ? firstMillis : Long.MAX_VALUE, lastMillis, hasExpired),
+                        beforeChange)
+                || isKnown) {
+            start(beforeId, /* resetsCounts= */ false);
+        }
+    }
+
+    /** Returns the number of the event's entries, which the patterns no longer count afterwards. */
+    private int subtractIfCounted(RoomEvent<byte[]> event) {
+        boolean isCounted =
+                !isRunning() || event.offset() < offset || !StreamIds.isBefore(event.streamId(), endStreamId);
+        return forEachEntry(event, (record, receivedMillis) -> {
+            if (isCounted) {
+                patterns.subtract(record.patternId(), record.entry(), receivedMillis);
+            }
+        });
+    }
+
+    /** Processes one page of records. */
+    void step() {
+        if (subtracts) {
+            subtractPreviousPage();
+        } else if (!mineNextPage()) {
+            beforeChange.run();
+            offset = -1;
+            if (nextEndStreamId.isEmpty()) {
+                patterns.removeUnused(purgedPatterns);
+                purgedPatterns.clear();
+            } else {
+                start(nextEndStreamId, /* resetsCounts= */ false);
+            }
+        }
+    }
+
+    private void subtractPreviousPage() {
+        // The records of an unreadable history file, and all before it, keep their counts as if they had expired.
+        List<RoomEvent<byte[]>> page = offset <= records.info().firstOffset()
+                ? List.of()
+                : StorageCalls.find(
+                                ErrorCode.HISTORY_UNREADABLE,
+                                () -> records.read(ReadOptions.backwardsFrom(From.offset(offset - 1))
+                                        .limit(PAGE_EVENTS)))
+                        .map(EventPage::events)
+                        .orElse(List.of());
+        for (RoomEvent<byte[]> event : page) {
+            if (StreamIds.isBefore(event.streamId(), endStreamId)) {
+                var _ = subtractIfCounted(event);
+            }
+            offset = event.offset();
+        }
+        if (page.isEmpty()) {
+            patterns.regroup();
+            subtracts = false;
+            // The oldest records are the next to expire.
+            var _ = mineNextPage();
+        }
+    }
+
+    /** Returns whether more records remain. */
+    private boolean mineNextPage() {
+        EventPage<byte[]> page = StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE,
+                        () -> records.read(ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS)))
+                .orElseGet(this::skipUnreadable);
+        for (RoomEvent<byte[]> event : page.events()) {
+            if (!StreamIds.isBefore(event.streamId(), endStreamId)) {
+                return false;
+            }
+            var _ = forEachEntry(event, (record, receivedMillis) -> {
+                var _ = patterns.add(RawLineBatch.sourceOf(event), record.patternId(), record.entry(), receivedMillis);
+            });
+            offset = event.offset() + 1;
+        }
+        return page.more();
+    }
+
+    private EventPage<byte[]> skipUnreadable() {
+        List<RoomEvent<byte[]>> next = records.firstReadable(offset).stream().toList();
+        if (next.isEmpty() || next.getFirst().offset() > offset) {
+            unreadableListener.accept(records.name() + "/" + offset, "a history file is damaged or missing");
+        }
+        return new EventPage<>(next, OptionalLong.empty(), !next.isEmpty());
+    }
+
+    /** Passes on each record that has a pattern, with its receive time, and returns their number. */
+    private int forEachEntry(RoomEvent<byte[]> event, ObjLongConsumer<LogRecord> action) {
+        beforeChange.run();
+        int entries = 0;
+        try {
+            for (LogRecord record : LogRecord.decode(event)) {
+                if (!record.patternId().isEmpty()) {
+                    action.accept(record, LogProjectRooms.receivedMillis(event));
+                    entries++;
+                }
+            }
+        } catch (RuntimeException e) {
+            unreadableListener.accept(event.id(), e.toString());
+        }
+        return entries;
+    }
+}
