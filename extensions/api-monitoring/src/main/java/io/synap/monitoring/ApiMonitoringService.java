@@ -15,6 +15,7 @@ import io.synap.monitoring.replay.HttpCaptureStore;
 import io.synap.monitoring.replay.HttpReplayCounters;
 import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.monitoring.replay.RequestReplayCommands;
+import io.synap.monitoring.request.RequestBackfill;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordCommands;
 import io.synap.monitoring.request.RequestRecordEncoder;
@@ -31,6 +32,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
     private final LogProjectStore store;
     private final ApiMonitorSettings settings;
     private final RequestRollupWorker rollupWorker;
+    private final RequestIngestCommands ingest;
     private final GeoLocator geoLocator;
     private final HttpCaptureStore captureStore;
 
@@ -45,8 +47,10 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         rollupWorker = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
         captureStore = new HttpCaptureStore(store, replaySettings, replayCounters);
-        new RequestIngestCommands(store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore)
-                .register(handlers);
+        RequestBackfill backfill = new RequestBackfill(settings.windows().grace());
+        ingest = new RequestIngestCommands(
+                store, ingestCounters, logs.ingestCommands(), geoLocator, backfill, captureStore);
+        ingest.register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);
         new RequestReplayCommands(store, replaySettings, replayCounters, captureStore, transport).register(handlers);
@@ -81,6 +85,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
 
     @Override
     public void start() {
+        ingest.start();
         rollupWorker.start();
     }
 

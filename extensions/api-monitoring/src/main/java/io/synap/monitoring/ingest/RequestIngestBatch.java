@@ -1,21 +1,24 @@
 package io.synap.monitoring.ingest;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.synap.client.room.NewEvent;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.LogIngestBatch;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.request.HttpCapture;
+import io.synap.monitoring.request.RequestBackfill;
+import io.synap.monitoring.request.RequestDeduplicationWindow;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordEncoder;
-import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one batch. They are stored atomically. Confined to one thread. */
@@ -35,13 +38,21 @@ final class RequestIngestBatch {
     private final List<NewEvent<byte[]>> events = new ArrayList<>();
     private final List<HttpCapture.Captured> captures = new ArrayList<>();
     private final List<LogIngestBatch.Reason> reasons = new ArrayList<>();
+    private final LongStream.Builder endTimes = LongStream.builder();
     private RequestRecordEncoder encoder = new RequestRecordEncoder();
     private long accepted;
     private long rejected;
     private long recordCount;
 
-    /** @param errors why the first records were rejected */
-    record Receipt(long accepted, long rejected, List<LogIngestBatch.Reason> errors) {}
+    /**
+     * @param errors why the first records were rejected
+     * @param notInMetrics the accepted records that are a {@link RequestBackfill}
+     */
+    record Receipt(
+            long accepted,
+            long rejected,
+            List<LogIngestBatch.Reason> errors,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long notInMetrics) {}
 
     RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings logRedaction) {
         this.heap = heap;
@@ -69,6 +80,7 @@ final class RequestIngestBatch {
 
     void add(HttpRequestRecord record, @Nullable HttpCapture capture) {
         encoder.add(redact(record));
+        endTimes.add(RequestBackfill.endMillis(record));
         accepted++;
         if (encoder.isFull()) {
             flushEncoder();
@@ -110,22 +122,26 @@ final class RequestIngestBatch {
         encoder = new RequestRecordEncoder();
     }
 
-    /** Appends the records and blocks until they are durable. */
+    /** @param append stores the encoded records, and blocks until they are durable */
     Receipt commit(
-            LogProjectStore store,
+            Function<List<NewEvent<byte[]>>, RequestDeduplicationWindow.Outcome> append,
             RequestIngestCounters counters,
             String project,
             String protocol,
+            RequestBackfill backfill,
             HttpCapture.Sink sink) {
         if (encoder.count() > 0) {
             flushEncoder();
         }
-        new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true);
-        counters.addReceived(protocol, accepted);
+        RequestDeduplicationWindow.Outcome outcome = append.apply(events);
+        counters.addReceived(protocol, outcome.isStored() ? accepted : 0);
         counters.rejected.add(rejected);
         if (!captures.isEmpty()) {
             sink.accept(project, captures);
         }
-        return new Receipt(accepted, rejected, reasons);
+        long notInMetrics = endTimes.build()
+                .filter(endMillis -> backfill.includes(endMillis, outcome.receivedMillis()))
+                .count();
+        return new Receipt(accepted, rejected, reasons, notInMetrics);
     }
 }

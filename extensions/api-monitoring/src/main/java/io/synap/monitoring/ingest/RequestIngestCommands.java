@@ -1,8 +1,10 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.client.room.NewEvent;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.Sha256;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.IngestTextDecoder;
 import io.synap.logs.ingest.shipper.LogLineIngestCommands;
@@ -11,17 +13,25 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
+import io.synap.monitoring.request.RequestBackfill;
+import io.synap.monitoring.request.RequestDeduplicationWindow;
 import io.synap.monitoring.request.RequestIngestCounters;
+import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.text.Plural;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.BiConsumer;
 
 /** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
 public final class RequestIngestCommands {
+    private static final String OTLP = "otlp";
+
     private final RequestIngestCounters counters;
     private final LogProjectStore store;
     private final LogLineIngestCommands logIngest;
     private final GeoLocator geoLocator;
+    private final RequestBackfill backfill;
+    private final RequestDeduplicationWindow deduplication;
     private final HttpCapture.Sink captureSink;
 
     public RequestIngestCommands(
@@ -29,12 +39,20 @@ public final class RequestIngestCommands {
             RequestIngestCounters counters,
             LogLineIngestCommands logIngest,
             GeoLocator geoLocator,
+            RequestBackfill backfill,
             HttpCapture.Sink captureSink) {
+        this.backfill = backfill;
+        this.deduplication = new RequestDeduplicationWindow(store);
         this.counters = counters;
         this.store = store;
         this.logIngest = logIngest;
         this.geoLocator = geoLocator;
         this.captureSink = captureSink;
+    }
+
+    /** Call when this server becomes the leader. */
+    public void start() {
+        deduplication.clear();
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -55,7 +73,7 @@ public final class RequestIngestCommands {
     private ExtensionReply ingestTraces(ExtensionRequest request) throws IOException {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
-                "otlp",
+                OTLP,
                 (body, batch) -> new OtlpSpanDecoder(batch, geoLocator, store.nowMillis())
                         .read(OtlpLogsProtocol.exportRequestReader(request, body)));
         String message = receipt.rejected() == 0
@@ -63,6 +81,10 @@ public final class RequestIngestCommands {
                 : Plural.of(receipt.rejected(), "span was", "spans were") + " rejected; the first has index "
                         + receipt.errors().getFirst().index() + ": "
                         + receipt.errors().getFirst().message();
+        if (receipt.notInMetrics() > 0) {
+            message += (message.isEmpty() ? "" : "; ") + Plural.of(receipt.notInMetrics(), "span is", "spans are")
+                    + " stored, but too old to count in the metrics";
+        }
         return OtlpLogsProtocol.exportResponse(request, "rejectedSpans", receipt.rejected(), message);
     }
 
@@ -74,8 +96,20 @@ public final class RequestIngestCommands {
         try (IngestHeapBudget.Reservation heap = logIngest.newHeapReservation(request)) {
             RequestIngestBatch batch =
                     new RequestIngestBatch(heap, store.settings().redaction());
-            decoder.accept(logIngest.readBody(request, heap).bytes(), batch);
-            return batch.commit(store, counters, project, protocol, captureSink);
+            byte[] body = logIngest.readBody(request, heap).bytes();
+            decoder.accept(body, batch);
+            return batch.commit(
+                    events -> append(project, protocol, body, events), counters, project, protocol, backfill, captureSink);
         }
+    }
+
+    /** Spans have ids and times, so an equal body is a retry. Equal request records can be different requests. */
+    private RequestDeduplicationWindow.Outcome append(
+            String project, String protocol, byte[] body, List<NewEvent<byte[]>> events) {
+        if (protocol.equals(OTLP) && !events.isEmpty()) {
+            return deduplication.appendOnce(project, Sha256.prefix(body), events);
+        }
+        return new RequestDeduplicationWindow.Outcome(
+                new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true), /* isStored= */ true);
     }
 }

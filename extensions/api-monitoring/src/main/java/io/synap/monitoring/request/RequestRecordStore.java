@@ -4,10 +4,12 @@ import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
+import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StreamIds;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
@@ -21,6 +23,9 @@ import java.util.List;
 public final class RequestRecordStore {
     /** The pub/sub channel that receives the project id after each append. Delivery is best-effort. */
     public static final String CHANNEL = "synap.logs.requests";
+
+    /** The event field with the key of the {@link RequestDeduplicationWindow}. */
+    static final String DEDUPLICATION_FIELD = "deduplication_key";
 
     /** Limits a page to about 1 MB. */
     private static final int PAGE_EVENTS = 16;
@@ -61,14 +66,19 @@ public final class RequestRecordStore {
     }
 
     /**
-     * Appends the batches atomically.
+     * Appends the batches atomically, and returns the time at which they count as received.
      *
      * @param durable whether to block until they are on disk
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
      */
-    public void appendBatches(List<NewEvent<byte[]>> batches, boolean durable) {
+    public long appendBatches(List<NewEvent<byte[]>> batches, boolean durable) {
+        return appendBatches(batches, durable, "");
+    }
+
+    /** @param deduplicationKey is stored with the batches, unless it is empty */
+    long appendBatches(List<NewEvent<byte[]>> batches, boolean durable, String deduplicationKey) {
         if (batches.isEmpty()) {
-            return;
+            return store.nowMillis();
         }
         // Hold the metadata lock, so that no room is created for a project that is being removed.
         boolean hasHistory = store.metadata().exclusively(() -> {
@@ -76,14 +86,14 @@ public final class RequestRecordStore {
             store.createRequestRoom(definition);
             return definition.hasHistory();
         });
-        (durable ? room.durable() : room)
-                .publishAll(
-                        hasHistory
-                                ? batches.stream()
-                                        .map(RequestRecordEncoder::toColumnarIfSmaller)
-                                        .toList()
-                                : batches);
+        List<PublishedEvent> events = (durable ? room.durable() : room)
+                .publishAll(batches.stream()
+                        .map(batch -> hasHistory ? RequestRecordEncoder.toColumnarIfSmaller(batch) : batch)
+                        .map(batch ->
+                                deduplicationKey.isEmpty() ? batch : batch.field(DEDUPLICATION_FIELD, deduplicationKey))
+                        .toList());
         var _ = store.client().pubsub().publish(CHANNEL, project);
+        return Math.min(StreamIds.millis(events.getLast().streamId()), store.nowMillis());
     }
 
     /**

@@ -6,6 +6,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.request.RequestBackfill;
 import io.synap.monitoring.request.RequestRecordDecoder;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.oplog.Incarnations;
@@ -32,9 +33,6 @@ import org.slf4j.LoggerFactory;
 final class RollupTransaction {
     /** The maximum clock skew by which a sender may be ahead of the server. */
     static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
-
-    /** An older record is a backfill, which would falsify the current metrics and their alerts. */
-    private static final long DISPLACEMENT_MILLIS_MAX = 3_600_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);
 
@@ -251,12 +249,13 @@ final class RollupTransaction {
      */
     private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
         long earliest = Math.max(previousCheckpoint.closedMs(), receivedMillis - graceMillis);
+        RequestBackfill backfill = new RequestBackfill(settings.grace());
         try {
             RequestRecordDecoder.forEachSummary(event, record -> {
                 long millis = record.timeMillis();
                 if (millis < earliest) {
-                    millis = Math.min(millis + record.durationMicros() / 1000, receivedMillis);
-                    if (millis < earliest - DISPLACEMENT_MILLIS_MAX) {
+                    millis = Math.min(RequestBackfill.endMillis(record), receivedMillis);
+                    if (backfill.includes(millis, receivedMillis)) {
                         backfilledRecords++;
                         return;
                     }

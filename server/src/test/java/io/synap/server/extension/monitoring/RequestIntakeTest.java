@@ -15,12 +15,14 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
+import io.synap.monitoring.ApiMonitoringService;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -233,6 +235,27 @@ class RequestIntakeTest {
                         "\"country\":\"NZ\"",
                         served.getSpanContext().getTraceId(),
                         served.getSpanContext().getSpanId());
+    }
+
+    @Test
+    void repeatedOtlpRequestIsStoredOnceAlsoByTheNextLeader() {
+        String body = """
+            {"resourceSpans":[{"scopeSpans":[{"spans":[{"kind":2,"startTimeUnixNano":"NOW000000",
+            "endTimeUnixNano":"NOW000000","attributes":[{"key":"http.method","value":{"stringValue":"PUT"}},
+            {"key":"http.target","value":{"stringValue":"/carts"}}]}]}]}]}
+            """;
+        long now = System.currentTimeMillis();
+        LongFunction<JsonNode> export = millis -> server.post(
+                        own + "/v1/traces", body.replace("NOW", Long.toString(millis)), AS_JSON)
+                .ok();
+
+        assertThat(List.of(export.apply(now), export.apply(now))).allMatch(JsonNode::isEmpty);
+        server.extensions().getOrStartRuntime().get(ApiMonitoringService.class).start();
+        assertThat(export.apply(now)).isEmpty();
+        assertThat(list("").path("data")).hasSize(1);
+
+        assertThat(export.apply(now - 7_200_000).toString()).contains("1 span is stored, but too old");
+        assertThat(list("").path("data")).hasSize(2);
     }
 
     @Test

@@ -136,6 +136,25 @@ class RequestWindowsTest {
     }
 
     @Test
+    void replyCountsTheRecordsThatAreTooOldForTheMetrics() {
+        traffic.at(3 * HOUR);
+        String record = "{\"method\":\"GET\",\"path\":\"/\",\"status\":200,\"duration_ms\":1,\"time_ms\":%d}\n";
+        String route = "/api/v1/projects/" + traffic.project.id + "/requests";
+
+        JsonNode backfill = AlertFixture.SERVER
+                .post(route, record.formatted(now() - 71 * MINUTE) + record.formatted(now() - 69 * MINUTE))
+                .ok();
+        JsonNode current =
+                AlertFixture.SERVER.post(route, record.formatted(now())).ok();
+        traffic.process();
+
+        assertThat(backfill.path("accepted").asInt()).isEqualTo(2);
+        assertThat(backfill.path("not_in_metrics").asInt()).isOne();
+        assertThat(current.has("not_in_metrics")).isFalse();
+        assertThat(traffic.status()).isEqualTo("2 2 0 0");
+    }
+
+    @Test
     void longLateAndFutureRequestsCountInTheNearestOpenWindow() {
         traffic.at(HOUR + 30_000);
         traffic.send(
