@@ -39,7 +39,13 @@ final class AlertHistory {
             String example,
             long startedMs,
             @Nullable String suppressed,
-            @Nullable String notification) {}
+            @Nullable String notification) {
+        Row withoutDeletedText() {
+            String rest = AlertMatch.summaryWithoutLogText(labels.keySet(), summary);
+            return new Row(
+                    id, timeMs, rule, severity, status, labels, value, rest, "", startedMs, suppressed, notification);
+        }
+    }
 
     private static final ListQuerySchema<Row> LIST_SCHEMA = ListQuerySchema.of("id", Row::id)
             .time("time_ms", Row::timeMs)
@@ -88,26 +94,25 @@ final class AlertHistory {
                 request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
     }
 
-    /** Clears the examples of the transitions from this time on. */
-    static void removeExamplesSince(LogProjectRooms project, long millis) {
+    /** Removes the log text of the transitions from this time on. */
+    static void removeTextSince(LogProjectRooms project, long millis) {
         RoomHandle room = room(project);
         List<RoomEvent<byte[]>> quoting = room.scan()
                 .filter(event -> {
                     Row row = SnakeCaseJson.read(event.value(), Row.class);
-                    return row.timeMs() >= millis && !row.example().isEmpty();
+                    return row.timeMs() >= millis && !row.equals(row.withoutDeletedText());
                 })
                 .toList();
         quoting.stream().gather(Gatherers.windowFixed(ROWS_PER_WRITE)).forEach(batch -> {
             // The removal comes first, so that a full room does not drop its oldest rows for the copies.
             room.removeAllPresent(batch.stream().map(RoomEvent::offset));
-            room.publishAll(batch.stream().map(AlertHistory::withoutExample).toList());
+            room.publishAll(batch.stream().map(AlertHistory::withoutDeletedText).toList());
         });
     }
 
-    private static NewEvent<byte[]> withoutExample(RoomEvent<byte[]> event) {
+    private static NewEvent<byte[]> withoutDeletedText(RoomEvent<byte[]> event) {
         Row row = SnakeCaseJson.read(event.value(), Row.class);
-        return NewEvent.of(SnakeCaseJson.write(SnakeCaseJson.object(row).put("example", "")))
-                .type(row.status());
+        return NewEvent.of(SnakeCaseJson.write(row.withoutDeletedText())).type(row.status());
     }
 
     static void delete(LogProjectRooms project) {

@@ -2,6 +2,7 @@ package io.synap.alerting.notification;
 
 import io.synap.extension.text.TextTruncation;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -23,6 +24,14 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
     public AlertMatch {
         summary = TextTruncation.line(summary);
         example = TextTruncation.line(example);
+    }
+
+    /**
+     * Returns what stays of a summary when a log file is deleted. Only the summary of an anomaly, which has the label
+     * {@code kind}, quotes logs.
+     */
+    public static String summaryWithoutLogText(Set<String> labelNames, String summary) {
+        return labelNames.contains("kind") ? "the details were removed with a deleted log file" : summary;
     }
 
     /**

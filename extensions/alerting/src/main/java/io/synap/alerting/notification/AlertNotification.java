@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * A channel's payload, in the form that Standard Webhooks recommends. Immutable.
@@ -17,7 +18,7 @@ public record AlertNotification(String id, String type, String timestamp, Data d
     static final String TEST = "alert.test";
 
     private static final String WITHHELD =
-            "the details are withheld, because the account that saved this channel may no longer read the project; save"
+            "the details are withheld, because this channel was not saved by an account that may read the project; save"
                     + " the channel again";
 
     /**
@@ -40,6 +41,10 @@ public record AlertNotification(String id, String type, String timestamp, Data d
 
     /** Replaces the summaries and removes the examples. The labels stay, because receivers route and resolve by them. */
     AlertNotification withoutLogText() {
+        return withAlerts(alert -> alert.withText(WITHHELD, ""));
+    }
+
+    AlertNotification withAlerts(UnaryOperator<AlertTransition> change) {
         return new AlertNotification(
                 id,
                 type,
@@ -52,9 +57,7 @@ public record AlertNotification(String id, String type, String timestamp, Data d
                         data.labels(),
                         data.firing(),
                         data.resolved(),
-                        data.alerts().stream()
-                                .map(alert -> alert.withText(WITHHELD, ""))
-                                .toList(),
+                        data.alerts().stream().map(change).toList(),
                         data.alertsOmitted(),
                         data.groupsOmitted()));
     }

@@ -18,6 +18,10 @@ public record AlertTransition(
         String example,
         long startedMs,
         @Nullable String suppressed) {
+    AlertTransition withoutDeletedText() {
+        return withText(AlertMatch.summaryWithoutLogText(labels.keySet(), summary), "");
+    }
+
     AlertTransition withText(String newSummary, String newExample) {
         return new AlertTransition(status, labels, value, newSummary, newExample, startedMs, suppressed);
     }

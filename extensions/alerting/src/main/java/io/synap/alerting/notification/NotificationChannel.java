@@ -44,7 +44,7 @@ record NotificationChannel(
 
     NotificationChannel {
         // Channels stored by earlier versions have no headers and no grantor.
-        grantor = Objects.requireNonNullElse(grantor, Grantor.NONE);
+        grantor = Objects.requireNonNullElse(grantor, Grantor.GUEST);
         headers = Objects.requireNonNullElse(headers, Map.of());
     }
 

@@ -145,7 +145,7 @@ final class NotificationChannelCommands {
                         DEFAULT_BACKOFF_MILLIS,
                         now,
                         Map.of(),
-                        Grantor.NONE),
+                        Grantor.GUEST),
                 request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }

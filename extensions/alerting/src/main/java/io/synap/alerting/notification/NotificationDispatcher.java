@@ -170,9 +170,24 @@ public final class NotificationDispatcher {
         AlertHistory.delete(new LogProjectRooms(store.client(), project));
     }
 
-    /** Clears the example lines in a project's alert history, from this time on. */
-    public void removeExamplesSince(String project, long millis) {
-        AlertHistory.removeExamplesSince(store.rooms(project), millis);
+    /** Removes the log text from a project's alert history and unsent notifications, from this time on. */
+    public void removeTextSince(String project, long millis) {
+        AlertHistory.removeTextSince(store.rooms(project), millis);
+        for (NotificationChannel channel : metadata.list(NotificationChannel.KIND, project)) {
+            NotificationWorker worker = deliveryWorker(project, channel.id());
+            try {
+                // The closed worker stays registered meanwhile, so that no other one receives from the queue.
+                worker.closeAndAwait();
+                StorageCalls.runIgnoring(
+                        ErrorCode.QUEUE_NOT_FOUND,
+                        () -> new NotificationQueueRewriter(queues, channel.queueName(), millis).removeLogText());
+            } finally {
+                synchronized (this) {
+                    deliveryWorkers.remove(channel.queueName(), worker);
+                }
+                deliveryWorker(project, channel.id()).wake();
+            }
+        }
     }
 
     NotificationChannel find(String project, String id) {

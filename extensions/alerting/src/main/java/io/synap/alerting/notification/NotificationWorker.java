@@ -12,6 +12,7 @@ import io.synap.extension.http.DeliveryException;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -204,7 +205,7 @@ final class NotificationWorker {
      * sent, so that the removal of an account does not silence alerts.
      */
     private byte[] permittedPart(NotificationChannel channel, byte[] notification) {
-        return grantors.mayRead(channel.grantor(), channel.project())
+        return grantors.mayRead(channel.grantor(), PermissionDomain.LOGS, channel.project())
                 ? notification
                 : SnakeCaseJson.write(SnakeCaseJson.read(notification, AlertNotification.class)
                         .withoutLogText());
@@ -333,6 +334,23 @@ final class NotificationWorker {
         counters.deadLetters.addAndGet(deadLetterCount - reportedDeadLetters);
         reportedQueueDepth = waitingCount;
         reportedDeadLetters = deadLetterCount;
+    }
+
+    /** Like {@link #close}, and waits until the delivery thread has ended. */
+    void closeAndAwait() {
+        Thread running;
+        synchronized (this) {
+            close();
+            running = thread;
+        }
+        try {
+            if (running != null && !running.join(LEASE)) {
+                throw new SynapException(ErrorCode.OVERLOADED, "the channel " + channelId + " is busy; try again");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
     }
 
     /** Stops the worker. A running attempt is interrupted, and its message is redelivered later. */

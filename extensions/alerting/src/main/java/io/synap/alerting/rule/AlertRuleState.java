@@ -2,9 +2,11 @@ package io.synap.alerting.rule;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.notification.AlertMatch;
 import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
+import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,9 @@ record AlertRuleState(
         List<LogCountAlertCondition.Group> groups,
         Status status,
         @Nullable AlertTransitionBatch outbox) {
+    /** A checkpoint can have 1 MB. */
+    private static final int STATES_PER_WRITE = 8;
+
 
     /**
      * The rule status that the API reports. Immutable.
@@ -62,20 +68,33 @@ record AlertRuleState(
         return new LogProjectRooms(store.client(), project).table("alerts");
     }
 
-    /** Clears the example of each group, alert and transition. The next matching record provides another one. */
-    static void removeExamples(LogProjectStore store, String project) {
+    /** Removes the log text of each group, alert and transition. The next evaluation of a match provides it again. */
+    static void removeText(LogProjectStore store, String project) {
         CompactedTable table = table(store, project).durable();
-        for (RoomEvent<byte[]> event : table.scan().toList()) {
-            ObjectNode state = SnakeCaseJson.read(event.value(), ObjectNode.class);
-            for (JsonNode parent : state.findParents("example")) {
-                // A set of labels can have a label of this name.
-                if (parent instanceof ObjectNode finding
-                        && finding.path("labels").isObject()) {
-                    finding.put("example", "");
+        table.scan().toList().stream()
+                .map(AlertRuleState::withoutDeletedText)
+                .gather(Gatherers.windowFixed(STATES_PER_WRITE))
+                .forEach(table::publishAll);
+    }
+
+    private static NewEvent<byte[]> withoutDeletedText(RoomEvent<byte[]> event) {
+        ObjectNode state = SnakeCaseJson.read(event.value(), ObjectNode.class);
+        for (JsonNode parent : state.findParents("example")) {
+            // A set of labels can have a label of this name.
+            if (parent instanceof ObjectNode finding && finding.path("labels").isObject()) {
+                finding.put("example", "");
+                if (finding.has("summary")) {
+                    Set<String> labelNames = finding.path("labels")
+                            .propertyStream()
+                            .map(Map.Entry::getKey)
+                            .collect(Collectors.toSet());
+                    String summary = finding.path("summary").asText();
+                    finding.put("summary", AlertMatch.summaryWithoutLogText(labelNames, summary));
                 }
             }
-            table.put(event.type().orElseThrow(), event.key().orElseThrow(), state);
         }
+        return CompactedTable.row(event.key().orElseThrow(), state)
+                .type(event.type().orElseThrow());
     }
 
     /** Emits each checkpoint with its table offset. Emits nothing if the project never had a rule. */

@@ -148,11 +148,12 @@ public final class AlertService implements ExtensionService {
         dispatcher.removeProject(project);
     }
 
-    /** Removes the example lines that may come from a removed file, from the alerts and from their history. */
-    public void removeExamplesOf(UploadedFileMetadata file) {
+    /** Removes the text that may come from a removed file, from the alerts, their history and unsent notifications. */
+    public void removeTextOf(UploadedFileMetadata file) {
         Runnable removal = () -> {
-            AlertRuleState.removeExamples(store, file.project());
-            dispatcher.removeExamplesSince(file.project(), file.createdMillis());
+            incidentMonitor.clear(file.project());
+            AlertRuleState.removeText(store, file.project());
+            dispatcher.removeTextSince(file.project(), file.createdMillis());
         };
         ProjectAlertEvaluator evaluator = evaluators.get(file.project());
         if (evaluator == null) {

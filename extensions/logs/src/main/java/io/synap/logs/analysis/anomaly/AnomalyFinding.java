@@ -93,7 +93,7 @@ public record AnomalyFinding(
         /** A slowdown of the median duration, in milliseconds, or as logged if the log gives no unit. */
         LATENCY;
 
-        /** Returns the broader kind that includes this one and that all releases understand. */
+        /** Returns the broader kind that includes this one. */
         public Kind general() {
             return switch (this) {
                 case ERROR_RATE, STATUS -> FREQUENCY;

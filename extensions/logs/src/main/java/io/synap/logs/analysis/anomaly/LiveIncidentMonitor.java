@@ -85,6 +85,11 @@ public final class LiveIncidentMonitor {
         readers.clear();
     }
 
+    /** Drops the counts of a project, with the lines that they quote. */
+    public synchronized void clear(String project) {
+        readers.keySet().removeIf(key -> key.project().equals(project));
+    }
+
     /**
      * Returns the project's reader, and evicts the least recently used readers while the cache exceeds its heap limit.
      */

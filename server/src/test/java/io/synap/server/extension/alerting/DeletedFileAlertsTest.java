@@ -1,0 +1,114 @@
+package io.synap.server.extension.alerting;
+
+import static io.synap.server.extension.alerting.AlertFixture.CLOCK;
+import static io.synap.server.extension.alerting.AlertFixture.SERVER;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** After the hard delete of a file, neither alerts nor unsent notifications have its text. */
+@Timeout(120)
+final class DeletedFileAlertsTest {
+    private static final String SECRET = "Quixote";
+
+    @AutoClose
+    private final AlertFixture project = new AlertFixture();
+
+    private final String files = "/api/v1/projects/" + project.id + "/files";
+
+    private String upload(List<String> lines) {
+        AlertFixture.awaitClock();
+        String id = SERVER.post(files + "?wait=true", String.join("\n", lines))
+                .ok()
+                .path("id")
+                .asText();
+        Eventually.until(() -> project.rooms.backlog().length() == 0);
+        return id;
+    }
+
+    private void remove(String file) {
+        Eventually.untilAskingRarely(() -> SERVER.delete(files + "/" + file + "?hard=true")
+                .ok()
+                .path("removed")
+                .asBoolean());
+    }
+
+    @Test
+    void anomalyLosesItsSummaryAndIsNotFoundAgain() {
+        List<String> lines = new ArrayList<>();
+        for (int seconds = 3600; seconds > 0; seconds -= 10) {
+            String start = "time=" + CLOCK.instant().minusSeconds(seconds) + " level=info msg=served service=web";
+            lines.addAll(Collections.nCopies(3, start + " path=/" + SECRET + " status=" + (seconds > 300 ? 200 : 502)));
+        }
+        String file = upload(lines);
+        project.rule("'type':'anomaly'");
+        assertThat(project.get("/history").at("/data/0/summary").asText()).contains(SECRET);
+
+        remove(file);
+        project.pass(20);
+
+        assertThat(project.get("/history").toString()).contains("firing").doesNotContain(SECRET);
+        assertThat(project.get("").toString()).doesNotContain(SECRET);
+    }
+
+    @Test
+    void waitingAndDeadNotificationsStayWithoutTheExampleLine() throws IOException {
+        AtomicInteger status = new AtomicInteger(500);
+        List<String> delivered = new CopyOnWriteArrayList<>();
+        HttpServer receiver = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", exchange -> {
+            String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            int reply = status.get();
+            if (reply == 200) {
+                delivered.add(body);
+            }
+            exchange.sendResponseHeaders(reply, -1);
+            exchange.close();
+        });
+        receiver.start();
+        try {
+            String hook = "'type':'webhook','url':'http://127.0.0.1:" + receiver.getAddress().getPort() + "/'}";
+            project.post("/channels", "{'id':'once','attempts_max':1," + hook).ok();
+            project.post("/channels", "{'id':'patient','backoff_ms':1000," + hook).ok();
+            project.post("/rules", "{'id':'r','type':'rate','threshold':0,'window_ms':20000,'channels':['once','patient']}")
+                    .ok();
+            project.evaluate();
+            String file = upload(List.of("ERROR export of " + SECRET + " failed"));
+            project.pass(40);
+            Eventually.untilAskingRarely(() -> deadLetters().size() == 2);
+            JsonNode before = deadLetters();
+            assertThat(before.toString()).contains(SECRET);
+
+            remove(file);
+
+            assertThat(deadLetters().toString()).contains("firing", "resolved").doesNotContain(SECRET);
+            assertThat(deadLetters().findValues("error")).isEqualTo(before.findValues("error"));
+            status.set(200);
+            Eventually.untilAskingRarely(() -> {
+                project.pass(10);
+                return delivered.size() == 2;
+            });
+            assertThat(delivered).noneMatch(body -> body.contains(SECRET));
+            assertThat(delivered.getFirst()).contains("alert.firing");
+            assertThat(delivered.getLast()).contains("alert.resolved");
+        } finally {
+            receiver.stop(0);
+        }
+    }
+
+    private JsonNode deadLetters() {
+        return project.get("/channels/once/dead-letters").path("data");
+    }
+}
