@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomSettings;
 import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture.Answer;
@@ -90,7 +94,11 @@ final class LentAccessTest {
     }
 
     private static Link share(String creator) {
-        JsonNode link = ask(creator, "POST projects/shop/share", "{'analysis_id':'latest'}")
+        return share(creator, "shop", "latest");
+    }
+
+    private static Link share(String creator, String project, String analysis) {
+        JsonNode link = ask(creator, "POST projects/" + project + "/share", "{'analysis_id':'" + analysis + "'}")
                 .ok();
         return new Link(
                 link.path("id").asText(), URI.create(link.path("url").asText()).getPath());
@@ -144,13 +152,7 @@ final class LentAccessTest {
     @Test
     void linkThatStoresOnlyTheNameOfItsCreatorEndsWithThatUser() {
         Link link = share(user("dee"));
-        CompactedTable links = new CompactedTable(server.client(), "{logs}:shares");
-        for (var event : links.scan().toList()) {
-            ObjectNode stored = SnakeCaseJson.read(event.value(), ObjectNode.class);
-            if (stored.path("id").asText().equals(link.id())) {
-                links.durable().put("share", event.key().orElseThrow(), stored.without("grantor"));
-            }
-        }
+        removeFields("{logs}:shares", link.id(), "grantor");
         restart();
         assertThat(link.open()).isEqualTo(200);
 
@@ -164,25 +166,147 @@ final class LentAccessTest {
         ask(ADMIN, "POST projects", "{'id':'hr'}").ok();
         ask(user("eve"), "POST projects/hr/alerts/channels", "{'id':'ops','type':'room','room':'hr-alerts'}")
                 .ok();
-        assertThat(alertFor("first")).contains("dismissal first");
+        assertThat(alertFor("hr", "first")).contains("dismissal first");
 
         ask(ADMIN, "DELETE auth/users/eve", "").ok();
-        assertThat(alertFor("second")).contains("withheld").doesNotContain("dismissal second");
+        assertThat(alertFor("hr", "second")).contains("withheld").doesNotContain("dismissal second");
 
         ask(ADMIN, "PUT projects/hr/alerts/channels/ops", "{}").ok();
-        assertThat(alertFor("third")).contains("dismissal third");
+        assertThat(alertFor("hr", "third")).contains("dismissal third");
+    }
+
+    @Test
+    void channelThatStoresNoAccountGetsAlertsWithoutLogTextUntilAReaderSavesIt() {
+        ask(ADMIN, "POST projects", "{'id':'old'}").ok();
+        ask(ADMIN, "POST projects/old/alerts/channels", "{'id':'ops','type':'room','room':'old-alerts'}")
+                .ok();
+        removeFields("{logs}:catalogue", "channel/old/ops", "grantor");
+        restart();
+        assertThat(alertFor("old", "first")).contains("withheld").doesNotContain("dismissal first");
+
+        ask(ADMIN, "PUT projects/old/alerts/channels/ops", "{}").ok();
+        assertThat(alertFor("old", "second")).contains("dismissal second");
+    }
+
+    /** Gives a stored row the form of version 1.2. */
+    private static void removeFields(String room, String keySuffix, String... fields) {
+        CompactedTable table = new CompactedTable(server.client(), room);
+        RoomEvent<byte[]> event = table.scan()
+                .filter(each -> each.key().orElse("").endsWith(keySuffix))
+                .findFirst()
+                .orElseThrow();
+        NewEvent<byte[]> row = CompactedTable.row(
+                event.key().orElseThrow(),
+                SnakeCaseJson.read(event.value(), ObjectNode.class).without(List.of(fields)));
+        table.durable().publish(event.type().map(row::type).orElse(row));
+    }
+
+    @Test
+    void linkOfAGuestEndsWithTheFirstAccount() {
+        try (LogServerFixture open = LogServerFixture.start()) {
+            String project = "/api/v1/projects/" + open.newProject();
+            open.post(project + "/analyses", "{\"wait\":true}").ok();
+            JsonNode link = open.post(project + "/share", "{\"analysis_id\":\"latest\"}")
+                    .ok();
+            String path = URI.create(link.path("url").asText()).getPath();
+            assertThat(open.get(path).status()).isEqualTo(200);
+
+            String root = "{'username':'root','password':'" + PASSWORD + "','roles':['admin']}";
+            open.post("/api/v1/auth/users", root.replace('\'', '"')).ok();
+
+            assertThat(open.get(path).status()).isEqualTo(410);
+        }
+    }
+
+    /** Analyses a room, after an analysis of the project's own records. Returns the id. */
+    private static String analyseRoom(String project, String room) {
+        ask(ADMIN, "POST projects", "{'id':'" + project + "'}").ok();
+        ask(ADMIN, "POST projects/" + project + "/files?wait=true", "ERROR no card").ok();
+        ask(ADMIN, "POST projects/" + project + "/analyses", "{'wait':true}").ok();
+        RoomHandle events = new RoomHandle(server.client(), room);
+        events.getOrCreate(RoomSettings.unchanged());
+        events.publish(NewEvent.of("ERROR dismissal of Quixote failed".getBytes(StandardCharsets.UTF_8)));
+        return ask(ADMIN, "POST projects/" + project + "/analyses", "{'room':'" + room + "','wait':true}")
+                .ok()
+                .path("id")
+                .asText();
+    }
+
+    @Test
+    void analysisOfARoomIsShownOnlyToReadersOfThatRoom() {
+        String id = analyseRoom("staff", "payroll");
+        for (String ticket : List.of("new", "old")) {
+            ask(ADMIN, "POST projects/staff/mcp/tickets", "{'id':'" + ticket + "','title':'T','analysis':'" + id + "'}")
+                    .ok();
+        }
+        removeFields("{logs}:tickets:staff", "old", "evidence_room");
+        String reader = user("gus");
+        ask(ADMIN, "PATCH auth/users/gus", "{'permissions':[{'resource':'logs:*','actions':['*']}]}")
+                .ok();
+
+        for (String line : List.of(
+                "GET projects/staff/analyses ",
+                "GET projects/staff/analyses/latest/export/json ",
+                "GET projects/staff/mcp/context ",
+                "GET projects/staff/mcp/tickets/new ",
+                "GET projects/staff/mcp/tickets/old ",
+                "PATCH projects/staff/mcp/tickets/new {'status':'closed'}",
+                "POST projects/staff/explain {}",
+                "POST projects/staff/explain {'preview':true}")) {
+            String request = line.substring(0, line.lastIndexOf(' '));
+            String body = line.substring(request.length() + 1);
+            assertThat(ask(ADMIN, request, body).ok().toString()).as(line).containsAnyOf("payroll", "Quixote");
+            assertThat(ask(reader, request, body).ok().toString()).as(line).doesNotContain("payroll", "Quixote");
+        }
+        for (String line : List.of(
+                "GET projects/staff/analyses/ID ",
+                "GET projects/staff/analyses/ID/comparison  ",
+                "GET projects/staff/analyses/ID/export/html ",
+                "GET projects/staff/analyses/ID/export/csv ",
+                "GET analyses/ID/metrics ",
+                "GET projects/staff/mcp/context?analysis=ID ",
+                "POST projects/staff/mcp/tickets {'title':'T','analysis':'ID'}",
+                "POST projects/staff/explain {'analysis':'ID','preview':true}",
+                "POST projects/staff/share {'analysis_id':'ID'}")) {
+            String[] parts = line.replace("ID", id).split(" ", 3);
+            String request = parts[0] + " " + parts[1];
+            assertThat(ask(ADMIN, request, parts[2]).status()).as(line).isNotEqualTo(403);
+            assertThat(ask(reader, request, parts[2]).text())
+                    .as(line)
+                    .contains("NO_PERMISSION")
+                    .doesNotContain("payroll");
+        }
+    }
+
+    @Test
+    void linkToTheAnalysisOfARoomWorksOnlyWhileItsCreatorMayReadTheRoom() {
+        String id = analyseRoom("board", "minutes");
+        String creator = user("hal");
+        String grants = "{'permissions':[{'resource':'logs:*','actions':['*']},{'resource':'%s','actions':['read']}]}";
+        ask(ADMIN, "PATCH auth/users/hal", grants.formatted("stream:minutes")).ok();
+        List<Link> links = List.of(share(creator, "board", id), share(creator, "board", id));
+        removeFields("{logs}:shares", links.getLast().id(), "room", "grantor");
+        restart();
+        assertThat(links).map(Link::open).containsOnly(200);
+
+        ask(ADMIN, "PATCH auth/users/hal", grants.formatted("stream:other")).ok();
+
+        assertThat(links).map(Link::open).containsOnly(410);
+        assertThat(ask(ADMIN, "GET projects/board/share?id=" + links.getFirst().id(), "")
+                        .text())
+                .contains("suspended");
     }
 
     /** Fires a rule of this name, and returns all that the channel has received. */
-    private static String alertFor(String word) {
+    private static String alertFor(String project, String word) {
         ask(
                         ADMIN,
-                        "POST projects/hr/alerts/rules",
+                        "POST projects/" + project + "/alerts/rules",
                         "{'id':'rule-" + word + "','type':'rate','threshold':0,'level':'error','interval_ms':1000,"
                                 + "'channels':['ops']}")
                 .ok();
-        ask(ADMIN, "POST projects/hr/logs", "['ERROR dismissal " + word + "']").ok();
-        String events = "GET streams/hr-alerts/events";
+        ask(ADMIN, "POST projects/" + project + "/logs", "['ERROR dismissal " + word + "']").ok();
+        String events = "GET streams/" + project + "-alerts/events";
         Eventually.untilAskingRarely(() -> ask(ADMIN, events, "").text().contains("rule-" + word));
         return ask(ADMIN, events, "").text();
     }

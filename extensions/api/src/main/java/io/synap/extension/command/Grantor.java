@@ -10,8 +10,11 @@ package io.synap.extension.command;
  * @param revokedMs the time in that record when the access was lent; 0 if there was none
  */
 public record Grantor(String account, long createdMs, String revocation, long revokedMs) {
-    /** A client that has not authenticated. No account change ends its access. */
+    /** A client that no account limits, such as one in the server's process. */
     public static final Grantor NONE = ofAccount("", 0);
+
+    /** A client that has not authenticated, or is not known. It has access only while the server has no accounts. */
+    public static final Grantor GUEST = ofAccount("key:", 0);
 
     public static Grantor ofAccount(String account, long createdMs) {
         return new Grantor(account, createdMs, "", 0);

@@ -68,13 +68,13 @@ public final class AssistantCommands {
                 AssistantDescriptors.EXPLAIN,
                 request -> reply(
                         request,
-                        AssistantQuery.forExplain(request),
+                        AssistantQuery.forExplain(store, request),
                         request.header("accept").contains(EVENT_STREAM)));
         handlers.add(
                 AssistantDescriptors.CHAT,
                 request -> reply(
                         request,
-                        AssistantQuery.forChat(request),
+                        AssistantQuery.forChat(store, request),
                         request.header("accept").contains(EVENT_STREAM)
                                 || !request.header("accept").contains(JSON)));
     }

@@ -9,20 +9,31 @@ import static io.synap.logs.descriptor.AssistantDescriptors.TEXT;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
+import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.descriptor.AssistantDescriptors;
+import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * An explain or chat request. Missing strings are empty. Immutable.
  *
+ * @param analysis the analysis that the request names
+ * @param selectedAnalysis the id of that analysis, or else of the latest one that the caller may read. The caller's
+ *     permission on it is checked, so callers with equal queries can share a prompt
  * @param text a pasted log entry
  * @param messages the chat history, ending with the question
  * @param budget the prompt's token budget
  */
 record AssistantQuery(
-        String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
+        String project,
+        String analysis,
+        String selectedAnalysis,
+        String patternId,
+        String text,
+        List<AiGateway.Message> messages,
+        int budget) {
 
     private static final int DEFAULT_BUDGET = 4000;
     private static final int BUDGET_MAX = 32_000;
@@ -30,14 +41,14 @@ record AssistantQuery(
     private static final int MESSAGES_MAX = 100;
     private static final int CHAT_CHARS_MAX = 200_000;
 
-    static AssistantQuery forExplain(ExtensionRequest request) {
+    static AssistantQuery forExplain(LogProjectStore store, ExtensionRequest request) {
         if (request.has(PATTERN_ID) && request.has(TEXT)) {
             throw ExtensionRequest.invalid("give either pattern_id or text");
         }
-        return of(request, request.has(TEXT) ? checkLength("text", request.text(TEXT)) : "", List.of());
+        return of(store, request, request.has(TEXT) ? checkLength("text", request.text(TEXT)) : "", List.of());
     }
 
-    static AssistantQuery forChat(ExtensionRequest request) {
+    static AssistantQuery forChat(LogProjectStore store, ExtensionRequest request) {
         JsonNode messagesJson = request.json(MESSAGES);
         List<AiGateway.Message> messages = new ArrayList<>();
         if (request.has(MESSAGES) && (!messagesJson.isArray() || messagesJson.size() > MESSAGES_MAX)) {
@@ -66,13 +77,20 @@ record AssistantQuery(
                     "the question is missing; send it as message, or as the last of messages with the role user");
         }
         var _ = checkLength("the question", messages.getLast().text());
-        return of(request, "", List.copyOf(messages));
+        return of(store, request, "", List.copyOf(messages));
     }
 
-    private static AssistantQuery of(ExtensionRequest request, String text, List<AiGateway.Message> messages) {
+    private static AssistantQuery of(
+            LogProjectStore store, ExtensionRequest request, String text, List<AiGateway.Message> messages) {
+        String analysis = request.text(ANALYSIS, "");
         return new AssistantQuery(
-                request.project(), request.text(ANALYSIS, ""), request.text(PATTERN_ID, ""), text, messages, (int)
-                        request.integer(AssistantDescriptors.BUDGET, DEFAULT_BUDGET, 0, BUDGET_MAX));
+                request.project(),
+                analysis,
+                CompletedAnalysis.selectId(store, request.project(), analysis, request.caller()::mayReadRoom),
+                request.text(PATTERN_ID, ""),
+                text,
+                messages,
+                (int) request.integer(AssistantDescriptors.BUDGET, DEFAULT_BUDGET, 0, BUDGET_MAX));
     }
 
     private static String checkLength(String fieldName, String text) {

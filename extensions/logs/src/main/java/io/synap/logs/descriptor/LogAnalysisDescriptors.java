@@ -54,7 +54,7 @@ public final class LogAnalysisDescriptors {
             .orNull();
     public static final Field FILE = string("file", "The id of the uploaded file to analyse.");
     public static final Field ROOM =
-            string("room", "The room whose events are analysed. The caller must be allowed to read it.");
+            string("room", "The room whose events are analysed. Only clients that may read it see the analysis.");
     public static final Field REFRESH = flag("refresh", "Run the analysis even if a cached result exists.");
     public static final Field WAIT = flag("wait", "Wait for the analysis to end; after 20 seconds, reply with 202.");
     public static final Field COUNT = flag("count", "Read all analyses, to find the total.");

@@ -62,7 +62,7 @@ public final class TicketDescriptors {
                     "evidence",
                     JsonType.ANY,
                     "A redacted copy of the patterns and of the findings of the analysis, from the time of its"
-                            + " creation.")));
+                            + " creation. It has only withheld if it quotes a room that the caller may not read.")));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 

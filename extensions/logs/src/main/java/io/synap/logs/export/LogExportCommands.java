@@ -58,7 +58,8 @@ public final class LogExportCommands {
     }
 
     private ExtensionReply exportAnalysis(ExtensionRequest request, ExportFormat format) {
-        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(EXPORT_ID));
+        CompletedAnalysis analysis = CompletedAnalysis.read(
+                store, request.project(), request.text(EXPORT_ID), request.caller()::mayReadRoom);
         boolean redacts = request.flag(REDACT);
         ExportDownload download =
                 new ExportDownload(request, format, store.newRedactor()).withAnalysisId(analysis.id());

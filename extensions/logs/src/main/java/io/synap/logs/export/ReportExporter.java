@@ -13,7 +13,6 @@ import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -50,16 +49,9 @@ public final class ReportExporter {
         this.knowledge = knowledge;
     }
 
-    /**
-     * @param format HTML or JSON
-     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND, INVALID_ARGUMENT; before it writes
-     */
-    public void write(String project, String id, ExportFormat format, Options options, OutputStream out)
+    /** @param format HTML or JSON */
+    public void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out)
             throws IOException {
-        write(CompletedAnalysis.read(store, project, id), format, options, out);
-    }
-
-    void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out) throws IOException {
         ObjectNode unredacted = buildDocument(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
             FilteredLogScan.Progress deadline = FilteredLogScan.Progress.within(MISSING_COUNT_TIMEOUT);

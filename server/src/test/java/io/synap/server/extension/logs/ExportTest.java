@@ -9,6 +9,7 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.export.ExportFormat;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -139,7 +140,11 @@ class ExportTest {
         ByteArrayOutputStream shared = new ByteArrayOutputStream();
         try (KnowledgeSuggester knowledge = new KnowledgeSuggester(server.store(), LexicalEmbeddingEncoder::new)) {
             new ReportExporter(server.store(), knowledge)
-                    .write(analyses.project(), id, ExportFormat.HTML, new ReportExporter.Options(false, true), shared);
+                    .write(
+                            CompletedAnalysis.read(server.store(), analyses.project(), id, _ -> false),
+                            ExportFormat.HTML,
+                            new ReportExporter.Options(false, true),
+                            shared);
         }
 
         assertThat(get(exportOf(id) + "html").text())

@@ -82,12 +82,12 @@ public final class ClassificationCommands {
     public void removeCorrectionsOf(UploadedFileMetadata file) {
         ClassificationRuleStore ruleStore = new ClassificationRuleStore(store, file.project());
         StoredPatternReader patterns = new StoredPatternReader(store.rooms(file.project()));
-        for (ClassificationCorrection correction : ruleStore.read().corrections()) {
-            if (correction.correctedMs() >= file.createdMillis()
-                    && patterns.find(correction.patternId()).isEmpty()) {
-                var _ = store.metadata().exclusively(() -> ruleStore.remove(Set.of(correction.patternId())));
-            }
-        }
+        Set<String> orphans = ruleStore.read().corrections().stream()
+                .filter(correction -> correction.correctedMs() >= file.createdMillis())
+                .map(ClassificationCorrection::patternId)
+                .filter(id -> patterns.find(id).isEmpty())
+                .collect(Collectors.toSet());
+        var _ = store.metadata().exclusively(() -> ruleStore.remove(orphans));
     }
 
     public void register(ExtensionHandler.Registry handlers) {

@@ -65,7 +65,7 @@ public final class LogAnalysisCommands {
         handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
         handlers.add(
                 LogAnalysisDescriptors.GET_ANALYSIS,
-                request -> ExtensionReply.of(jsonWithResult(requireAnalysis(parseAnalysisId(request)))));
+                request -> ExtensionReply.of(jsonWithResult(requireAnalysis(request, parseAnalysisId(request)))));
         handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::cancelOrDelete);
         handlers.add(LogAnalysisDescriptors.COMPARE_ANALYSES, this::compare);
         handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
@@ -91,7 +91,7 @@ public final class LogAnalysisCommands {
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
      */
     public Optional<AnalysisStatusEvent> readFinalStatus(AnalysisId id) {
-        AnalysisMetadata analysis = requireAnalysis(id);
+        AnalysisMetadata analysis = LogAnalysisStore.of(store, id.project()).get(id);
         return analysis.hasEnded() ? Optional.of(AnalysisStatusEvent.end(id, Optional.of(analysis))) : Optional.empty();
     }
 
@@ -107,8 +107,8 @@ public final class LogAnalysisCommands {
         return AnalysisId.parse(request.text(ID), request.project());
     }
 
-    private AnalysisMetadata requireAnalysis(AnalysisId id) {
-        return LogAnalysisStore.of(store, id.project()).get(id);
+    private AnalysisMetadata requireAnalysis(ExtensionRequest request, AnalysisId id) {
+        return LogAnalysisStore.of(store, id.project()).getReadable(id, request.caller()::mayReadRoom);
     }
 
     private ObjectNode jsonWithProgress(AnalysisMetadata analysis) {
@@ -214,7 +214,8 @@ public final class LogAnalysisCommands {
 
     private JsonNode queryPage(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
-        Stream<AnalysisMetadata> rows = analyses.filter(analysis -> (analysis.deletedMs() != 0) == deleted);
+        Stream<AnalysisMetadata> rows = analyses.filter(analysis -> (analysis.deletedMs() != 0) == deleted)
+                .filter(analysis -> analysis.scope().isReadable(request.caller()::mayReadRoom));
         return AnalysisMetadata.FIELDS
                 .query(request, rows, this::jsonWithProgress)
                 .json();
@@ -274,11 +275,11 @@ public final class LogAnalysisCommands {
     }
 
     private ExtensionReply compare(ExtensionRequest request) {
-        AnalysisMetadata later = requireAnalysis(parseAnalysisId(request));
+        AnalysisMetadata later = requireAnalysis(request, parseAnalysisId(request));
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
         AnalysisComparisonInput after = analysisStore.readComparisonInput(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
-                ? requireAnalysis(AnalysisId.parse(request.text(EARLIER), request.project()))
+                ? requireAnalysis(request, AnalysisId.parse(request.text(EARLIER), request.project()))
                 : analysisStore
                         .findPrevious(later)
                         .orElseThrow(() -> new SynapException(
@@ -291,7 +292,7 @@ public final class LogAnalysisCommands {
     private ExtensionReply metrics(ExtensionRequest request) {
         AnalysisId id = AnalysisId.parse(request.text(ID));
         request.caller().require(Permission.READ, id.project());
-        AnalysisMetadata analysis = requireAnalysis(id);
+        AnalysisMetadata analysis = requireAnalysis(request, id);
         ObjectNode details = jsonWithResult(analysis);
         JsonNode report = details.path("result");
         ObjectNode json = details.retain("id", "project", "status");

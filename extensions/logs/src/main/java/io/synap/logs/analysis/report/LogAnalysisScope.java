@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * An analysis' input: a file, a room, or else all records of its project. Immutable.
@@ -65,6 +66,11 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
             request.caller().requireRoomRead(scope.room());
         }
         return scope;
+    }
+
+    /** A result quotes the events of its room, so it needs the grant on that room besides the one on the project. */
+    boolean isReadable(Predicate<String> mayReadRoom) {
+        return room.isEmpty() || mayReadRoom.test(room);
     }
 
     String kind() {

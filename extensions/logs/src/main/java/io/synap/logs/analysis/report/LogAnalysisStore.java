@@ -10,7 +10,6 @@ import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.LogProjectRooms;
@@ -28,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.DeflaterOutputStream;
@@ -40,6 +40,7 @@ import java.util.zip.InflaterInputStream;
  * Thread-safe.
  */
 final class LogAnalysisStore {
+    /** Results of version 1.2 or earlier have the general kind of an anomaly in {@code kind}, and the exact one here. */
     private static final String EXACT_KIND_FIELD = "exact_kind";
 
     /** The field of the comparison input that lists the files which the analysis has read. */
@@ -161,6 +162,16 @@ final class LogAnalysisStore {
         return find(id).filter(analysis -> analysis.deletedMs() == 0).orElseThrow(() -> AnalysisId.notFound(id.text()));
     }
 
+    /** @throws SynapException ANALYSIS_NOT_FOUND; NO_PERMISSION, which does not name the room */
+    AnalysisMetadata getReadable(AnalysisId id, Predicate<String> mayReadRoom) {
+        AnalysisMetadata analysis = get(id);
+        if (!analysis.scope().isReadable(mayReadRoom)) {
+            throw new SynapException(
+                    ErrorCode.NO_PERMISSION, "the analysis " + id.text() + " needs read on the room that it analyses");
+        }
+        return analysis;
+    }
+
     /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
     Optional<AnalysisMetadata> findPrevious(AnalysisMetadata later) {
         long offset = AnalysisId.parse(later.id()).offset();
@@ -226,7 +237,7 @@ final class LogAnalysisStore {
     /** Stores the result within a {@link #updateAtomically}, replacing any result of an interrupted attempt. */
     AnalysisMetadata.Outcome putResult(
             String id, String fingerprint, LogAnalysisAttempt.Result result, Set<String> files) {
-        byte[] report = compress(storedForm(result.report()));
+        byte[] report = compress(result.report());
         byte[] comparisonInput =
                 compress(SnakeCaseJson.object(result.comparisonInput()).putPOJO(FILES_FIELD, files));
         long offset = results.publishAll(List.of(
@@ -244,23 +255,6 @@ final class LogAnalysisStore {
                 summary.errors(),
                 summary.anomalies(),
                 result.report().quality().score());
-    }
-
-    /**
-     * Stores newer anomaly kinds in an extra field, because older cluster members reject unknown kinds but ignore
-     * unknown fields.
-     */
-    private static ObjectNode storedForm(AnalysisReport report) {
-        ObjectNode json = SnakeCaseJson.object(report);
-        for (int i = 0; i < report.anomalies().size(); i++) {
-            AnomalyFinding.Kind kind = report.anomalies().get(i).kind();
-            if (kind != kind.general()) {
-                json.withObject("/anomalies/" + i)
-                        .put("kind", kind.general().text())
-                        .put(EXACT_KIND_FIELD, kind.text());
-            }
-        }
-        return json;
     }
 
     <T> T readReport(AnalysisMetadata.Outcome outcome, Class<T> type) {

@@ -25,12 +25,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a completed analysis, or else a project's current patterns, as evidence for an LLM. Methods block and check
- * no permissions. Immutable.
+ * Presents a completed analysis, or else a project's current patterns, as evidence for an LLM. Methods block. The
+ * caller checks the permission on the project. Immutable.
  */
 public final class AnalysisPromptContext {
     /** The JSON field that counts the patterns missing from all pages of the evidence. */
@@ -87,23 +88,16 @@ public final class AnalysisPromptContext {
     }
 
     /**
-     * @param analysisId an analysis id; empty selects the latest completed analysis, or the current patterns if there
-     *     is none
-     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if the analysis is not
-     *     completed
+     * @param analysisId an analysis id; empty selects the current patterns
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND, NO_PERMISSION; INVALID_ARGUMENT if the analysis is
+     *     not completed
      */
-    public static AnalysisPromptContext of(LogProjectStore store, String project, String analysisId) {
+    public static AnalysisPromptContext of(
+            LogProjectStore store, String project, String analysisId, Predicate<String> mayReadRoom) {
         return new AnalysisPromptContext(
                 store,
                 project,
-                analysisId.isEmpty()
-                        ? CompletedAnalysis.latest(store, project).orElse(null)
-                        : CompletedAnalysis.read(store, project, analysisId));
-    }
-
-    /** Creates a context from the current patterns, ignoring any analysis. */
-    public static AnalysisPromptContext ofCurrentPatterns(LogProjectStore store, String project) {
-        return new AnalysisPromptContext(store, project, null);
+                analysisId.isEmpty() ? null : CompletedAnalysis.read(store, project, analysisId, mayReadRoom));
     }
 
     public Optional<CompletedAnalysis> analysis() {

@@ -14,6 +14,7 @@ import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
+import java.util.function.Predicate;
 
 /** Returns an analysis' context within a token budget. Thread-safe. */
 public final class PromptContextCommands {
@@ -36,9 +37,10 @@ public final class PromptContextCommands {
         // A cursor stays pinned to its analysis, even if a newer one completes.
         String cursorAnalysisId =
                 cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.CURSOR_SEPARATOR)));
-        AnalysisPromptContext context =
-                AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, cursorAnalysisId));
-        String id = context.analysis().map(CompletedAnalysis::id).orElse("");
+        Predicate<String> mayReadRoom = request.caller()::mayReadRoom;
+        String id = CompletedAnalysis.selectId(
+                store, request.project(), request.text(TICKET_ANALYSIS, cursorAnalysisId), mayReadRoom);
+        AnalysisPromptContext context = AnalysisPromptContext.of(store, request.project(), id, mayReadRoom);
         ObjectNode evidence = context.evidence(tier, store.newRedactor());
         if (id.isEmpty()) {
             evidence.put(

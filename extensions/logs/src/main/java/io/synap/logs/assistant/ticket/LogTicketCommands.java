@@ -9,6 +9,7 @@ import static io.synap.logs.descriptor.TicketDescriptors.STATUS;
 import static io.synap.logs.descriptor.TicketDescriptors.TITLE;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -19,6 +20,7 @@ import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
@@ -31,6 +33,7 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 
 /**
  * Handles the commands for tickets: issue reports with a snapshot of the related log evidence. Each project's tickets
@@ -41,6 +44,11 @@ public final class LogTicketCommands {
     private static final int TICKETS_MAX = 1000;
 
     private static final int PATTERNS_MAX = 10;
+    private static final int TICKETS_PER_WRITE = 32;
+    private static final String EVIDENCE = "evidence";
+
+    /** The stored field with the exact name of the room that the evidence quotes. The name in the evidence is redacted. */
+    private static final String EVIDENCE_ROOM = "evidence_room";
 
     private final LogProjectStore store;
 
@@ -53,7 +61,7 @@ public final class LogTicketCommands {
         handlers.add(TicketDescriptors.LIST_TICKETS, this::list);
         handlers.add(
                 TicketDescriptors.GET_TICKET,
-                request -> ExtensionReply.of(withConsoleLink(request, json(get(request)))));
+                request -> ExtensionReply.of(forCaller(request, json(get(request)))));
         handlers.add(TicketDescriptors.UPDATE_TICKET, this::update);
         handlers.add(TicketDescriptors.DELETE_TICKET, this::delete);
     }
@@ -66,18 +74,20 @@ public final class LogTicketCommands {
         // Check for a duplicate before reading evidence, so that a retry succeeds even if the analysis was deleted.
         Optional<ObjectNode> duplicate = findDuplicate(request, ticket);
         if (duplicate.isEmpty()) {
-            ObjectNode json = SnakeCaseJson.object(ticket)
-                    .set("evidence", evidence(request.project(), ticket.analysis(), ticket.patterns()));
+            ObjectNode json = withEvidence(
+                    SnakeCaseJson.object(ticket),
+                    AnalysisPromptContext.of(store, request.project(), ticket.analysis(), request.caller()::mayReadRoom),
+                    ticket.patterns());
             synchronized (this) {
                 duplicate = findDuplicate(request, ticket);
                 if (duplicate.isEmpty()) {
                     ensureCapacity(rooms);
                     rooms.tickets().durable().put(ticket.id(), json);
-                    return ExtensionReply.of(withConsoleLink(request, json).put("created", true));
+                    return ExtensionReply.of(forCaller(request, json).put("created", true));
                 }
             }
         }
-        return ExtensionReply.of(200, withConsoleLink(request, duplicate.get()).put("created", false));
+        return ExtensionReply.of(200, forCaller(request, duplicate.get()).put("created", false));
     }
 
     private Ticket parseTicket(ExtensionRequest request) {
@@ -132,31 +142,40 @@ public final class LogTicketCommands {
     public synchronized void removeEvidenceOf(UploadedFileMetadata file) {
         LogProjectRooms rooms = store.rooms(file.project());
         StoredPatternReader stored = new StoredPatternReader(rooms);
-        for (RoomEvent<byte[]> event : rooms.tickets().scan().toList()) {
-            Ticket ticket = ticket(event);
-            if (ticket.createdMs() >= file.createdMillis()) {
-                List<String> patterns = ticket.patterns().stream()
-                        .filter(id -> stored.find(id).isPresent())
-                        .toList();
-                ObjectNode evidence;
-                try {
-                    evidence = evidence(file.project(), ticket.analysis(), patterns);
-                } catch (SynapException e) {
-                    if (e.code() != ErrorCode.ANALYSIS_NOT_FOUND) {
-                        throw e;
-                    }
-                    evidence = evidence(file.project(), "", patterns);
-                }
-                rooms.tickets().durable().put(ticket.id(), json(event).set("evidence", evidence));
-            }
-        }
+        rooms.tickets().scan().toList().stream()
+                .filter(event -> ticket(event).createdMs() >= file.createdMillis())
+                .map(event -> withCurrentEvidence(file.project(), event, stored))
+                .gather(Gatherers.windowFixed(TICKETS_PER_WRITE))
+                .forEach(rooms.tickets().durable()::publishAll);
     }
 
-    /** @param analysis an analysis id, or empty */
-    private ObjectNode evidence(String project, String analysis, List<String> patterns) {
-        AnalysisPromptContext context = analysis.isEmpty()
-                ? AnalysisPromptContext.ofCurrentPatterns(store, project)
-                : AnalysisPromptContext.of(store, project, analysis);
+    private NewEvent<byte[]> withCurrentEvidence(String project, RoomEvent<byte[]> event, StoredPatternReader stored) {
+        Ticket ticket = ticket(event);
+        List<String> patterns = ticket.patterns().stream()
+                .filter(id -> stored.find(id).isPresent())
+                .toList();
+        AnalysisPromptContext context;
+        try {
+            context = AnalysisPromptContext.of(store, project, ticket.analysis(), /* mayReadRoom= */ _ -> true);
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.ANALYSIS_NOT_FOUND) {
+                throw e;
+            }
+            context = AnalysisPromptContext.of(store, project, "", /* mayReadRoom= */ _ -> false);
+        }
+        return CompactedTable.row(ticket.id(), withEvidence(json(event), context, patterns));
+    }
+
+    private ObjectNode withEvidence(ObjectNode ticket, AnalysisPromptContext context, List<String> patterns) {
+        ticket.remove(EVIDENCE_ROOM);
+        context.analysis()
+                .map(CompletedAnalysis::room)
+                .filter(room -> !room.isEmpty())
+                .ifPresent(room -> ticket.put(EVIDENCE_ROOM, room));
+        return ticket.set(EVIDENCE, evidence(context, patterns));
+    }
+
+    private ObjectNode evidence(AnalysisPromptContext context, List<String> patterns) {
         TextRedactor redaction = store.newRedactor();
         ObjectNode linked =
                 SnakeCaseJson.object().set("linked_patterns", context.redactedPatternsJson(patterns, redaction));
@@ -165,7 +184,7 @@ public final class LogTicketCommands {
                         linked, OutputDetailLevel.STANDARD, OutputDetailLevel.FULL.tokensMax(), "", null)
                 .json()
                 .withObjectProperty("data");
-        return analysis.isEmpty()
+        return context.analysis().isEmpty()
                 ? evidence
                 : evidence.setAll(context.evidenceWithinBudget(OutputDetailLevel.STANDARD.tokensMax(), redaction));
     }
@@ -196,7 +215,7 @@ public final class LogTicketCommands {
                 .put("severity", request.choice(SEVERITY, json.path("severity").asText(), Ticket.SEVERITIES))
                 .put("updated_ms", store.nowMillis());
         table(request).durable().put(request.text(ID), json);
-        return ExtensionReply.of(withConsoleLink(request, json));
+        return ExtensionReply.of(forCaller(request, json));
     }
 
     private synchronized ExtensionReply delete(ExtensionRequest request) {
@@ -225,6 +244,21 @@ public final class LogTicketCommands {
 
     private static ObjectNode json(RoomEvent<byte[]> event) {
         return SnakeCaseJson.read(event.value(), ObjectNode.class);
+    }
+
+    /** Converts a stored ticket to a reply. Evidence from a room is withheld unless the caller may read that room. */
+    private ObjectNode forCaller(ExtensionRequest request, ObjectNode ticket) {
+        String room = roomOf(ticket);
+        if (!room.isEmpty() && !request.caller().mayReadRoom(room)) {
+            ticket.putObject(EVIDENCE).put("withheld", true);
+        }
+        return withConsoleLink(request, ticket.without(EVIDENCE_ROOM));
+    }
+
+    /** The room that a ticket's evidence quotes, or an empty string. */
+    private static String roomOf(ObjectNode ticket) {
+        // Tickets of version 1.2 or earlier have only the redacted name.
+        return ticket.path(EVIDENCE_ROOM).asText(ticket.path(EVIDENCE).path("room").asText(""));
     }
 
     private ObjectNode withConsoleLink(ExtensionRequest request, ObjectNode ticket) {

@@ -5,11 +5,13 @@ import io.synap.extension.command.Grantor;
 import io.synap.extension.command.GrantorCheck;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.command.PermissionDomain;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A share link as it is stored. Immutable.
  *
+ * @param room the room that the analysis has read; empty if none, and null in a link of version 1.2 or earlier
  * @param passwordHash empty if it needs no password
  * @param grantor null in a link of version 1.2 or earlier
  * @param maxViews 0 for no limit
@@ -20,6 +22,7 @@ record ShareLink(
         String id,
         String project,
         String analysisId,
+        @Nullable String room,
         String name,
         String tokenHash,
         String passwordHash,
@@ -50,9 +53,17 @@ record ShareLink(
         if (now >= expiresMs) {
             return Status.EXPIRED;
         }
-        return grantors.mayRead(grantor == null ? Grantor.ofAccount(createdBy, createdMs) : grantor, project)
-                ? Status.ACTIVE
-                : Status.SUSPENDED;
+        boolean hasAccess = grantors.mayRead(creator(), PermissionDomain.LOGS, project)
+                && (room == null || room.isEmpty() || grantors.mayRead(creator(), PermissionDomain.STREAM, room));
+        return hasAccess ? Status.ACTIVE : Status.SUSPENDED;
+    }
+
+    /** The client whose access the link lends. */
+    Grantor creator() {
+        if (grantor != null) {
+            return grantor;
+        }
+        return createdBy.isEmpty() ? Grantor.GUEST : Grantor.ofAccount(createdBy, createdMs);
     }
 
     private boolean isUsedUp() {
@@ -81,6 +92,7 @@ record ShareLink(
                 id,
                 project,
                 analysisId,
+                room,
                 name,
                 tokenHash,
                 passwordHash,

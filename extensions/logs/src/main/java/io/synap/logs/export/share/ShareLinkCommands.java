@@ -99,7 +99,8 @@ public final class ShareLinkCommands {
         long ttlMillis = ttlMillis(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
-        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
+        CompletedAnalysis analysis = CompletedAnalysis.read(
+                store, request.project(), request.text(ANALYSIS_ID), request.caller()::mayReadRoom);
         String passwordHash = request.has(PASSWORD) ? hashPassword(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
         long now = store.nowMillis();
@@ -107,6 +108,7 @@ public final class ShareLinkCommands {
                 token.id(),
                 analysis.project(),
                 analysis.id(),
+                analysis.room(),
                 name,
                 token.hash(),
                 passwordHash,

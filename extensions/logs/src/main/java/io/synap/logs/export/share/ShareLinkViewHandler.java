@@ -14,6 +14,7 @@ import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.export.ExportFormat;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
@@ -45,6 +46,7 @@ final class ShareLinkViewHandler {
     private static final int BODY_BYTES_MAX = 16 * 1024;
 
     private static final String PASSWORD_FIELD_PREFIX = "password=";
+    private static final String SUSPENDED = "the creator of the link no longer has access to its report";
     private static final String ASK_FOR_LINK_HINT = "; ask the person who sent it for another link";
 
     private final Dependencies dependencies;
@@ -64,7 +66,8 @@ final class ShareLinkViewHandler {
 
     ExtensionReply handle() throws IOException {
         try {
-            return authorizeAndServe(rateLimitAndRequireActiveLink());
+            ShareLink link = rateLimitAndRequireActiveLink();
+            return authorizeAndServe(link, readAnalysis(link));
         } catch (SynapException e) {
             auditRefusal(e);
             throw e;
@@ -103,23 +106,34 @@ final class ShareLinkViewHandler {
         auditDetails.putAll(ShareLinkCommands.auditDetails(link));
         dependencies.rateLimiter().chargeVisit(clientNetwork, link);
         requireActive(link);
+        return link;
+    }
+
+    private CompletedAnalysis readAnalysis(ShareLink link) {
         try {
-            var _ = CompletedAnalysis.read(dependencies.store(), link.project(), link.analysisId());
+            return CompletedAnalysis.read(
+                    dependencies.store(),
+                    link.project(),
+                    link.analysisId(),
+                    room -> dependencies.grantors().mayRead(link.creator(), PermissionDomain.STREAM, room));
         } catch (SynapException e) {
+            if (e.code() == ErrorCode.NO_PERMISSION) {
+                throw recordRefusal(
+                        ErrorCode.SHARE_ENDED, ShareLink.Status.SUSPENDED.text(), SUSPENDED + ASK_FOR_LINK_HINT);
+            }
             boolean isDeleted = e.code() == ErrorCode.PROJECT_NOT_FOUND || e.code() == ErrorCode.ANALYSIS_NOT_FOUND;
             throw isDeleted
                     ? recordRefusal(
                             ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK_FOR_LINK_HINT)
                     : e;
         }
-        return link;
     }
 
     private void requireActive(ShareLink link) {
         ShareLink.Status status = link.status(dependencies.store().clock().millis(), dependencies.grantors());
         String inactiveReason = switch (status) {
             case ACTIVE -> "";
-            case SUSPENDED -> "the creator of the link no longer has access to its report";
+            case SUSPENDED -> SUSPENDED;
             case EXPIRED -> "the link expired on " + ShareLinkPages.formatTime(link.expiresMs());
             case USED_UP -> "the link has reached its view limit";
             case REVOKED -> "the link was revoked";
@@ -129,7 +143,7 @@ final class ShareLinkViewHandler {
         }
     }
 
-    private ExtensionReply authorizeAndServe(ShareLink link) throws IOException {
+    private ExtensionReply authorizeAndServe(ShareLink link, CompletedAnalysis analysis) throws IOException {
         if (request.has(PASSWORD)) {
             throw ExtensionRequest.invalid("a password must not be in the URL; send it in the body of a POST");
         }
@@ -155,7 +169,7 @@ final class ShareLinkViewHandler {
             // accept more than JSON.
             return formResponse(link, null);
         }
-        return countViewAndServeReport(link, format);
+        return countViewAndServeReport(link, analysis, format);
     }
 
     private boolean accepts(ExportFormat format) {
@@ -216,16 +230,12 @@ final class ShareLinkViewHandler {
     }
 
     /** Renders the report, then durably counts the view, and only then sends the report. */
-    private ExtensionReply countViewAndServeReport(ShareLink link, ExportFormat format) throws IOException {
+    private ExtensionReply countViewAndServeReport(ShareLink link, CompletedAnalysis analysis, ExportFormat format)
+            throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         dependencies
                 .exporter()
-                .write(
-                        link.project(),
-                        link.analysisId(),
-                        format,
-                        new ReportExporter.Options(link.redacted(), /* shared= */ true),
-                        report);
+                .write(analysis, format, new ReportExporter.Options(link.redacted(), /* shared= */ true), report);
         if (request.caller().isDisconnected()) {
             throw new IOException("the client disconnected");
         }

@@ -15,7 +15,7 @@ class ShareLinkRateLimiterTest {
     private final ShareLinkRateLimiter rateLimiter = new ShareLinkRateLimiter(clock);
 
     private static ShareLink link(String id, String tokenHash) {
-        return new ShareLink(id, "shop", "", "", tokenHash, "", true, "", null, 0, 0, 0, 0, 0, 0);
+        return new ShareLink(id, "shop", "", "", "", tokenHash, "", true, "", null, 0, 0, 0, 0, 0, 0);
     }
 
     @Test
