@@ -116,7 +116,7 @@ final class JobDispatcher {
         loop.wake();
     }
 
-    /** Starts at most one job of each type. Returns the milliseconds until the next poll. */
+    /** Starts jobs with one receive for each type, to share its fsync. Returns the milliseconds until the next poll. */
     private long dispatch() {
         List<JobType> jobTypes = renewLeasesAndListTypes();
         for (JobType type : jobTypes) {
@@ -125,11 +125,12 @@ final class JobDispatcher {
                 // once.
                 pollBackoff.recordPoll(type.id(), /* hasChanged= */ false, /* isEmpty= */ false);
                 runs.stats(type)
-                        .filter(queue -> queue.ready() > 0 && hasCapacity(type, queue))
-                        .ifPresent(_ -> queues.blocking()
+                        .map(queue -> queue.ready() == 0 ? 0 : capacity(type, queue))
+                        .filter(count -> count > 0)
+                        .ifPresent(count -> queues.blocking()
                                 .receive(
                                         type.queue(),
-                                        ReceiveOptions.none().max(1).lease(LEASE))
+                                        ReceiveOptions.none().max(count).lease(LEASE))
                                 .forEach(delivery -> startAttempt(new Attempt(type.id(), delivery))));
             }
         }
@@ -152,18 +153,19 @@ final class JobDispatcher {
     }
 
     /**
-     * Whether another job of this type may start. Its size is unknown until it is received, so the queue's mean message
-     * size is used. One job may always run, however large it is.
+     * The number of further jobs of this type that may start. Their sizes are unknown until they are received, so the
+     * queue's mean message size is used. One job may always run, however large it is.
      */
-    private synchronized boolean hasCapacity(JobType type, QueueStats queue) {
+    private synchronized int capacity(JobType type, QueueStats queue) {
         LongSummaryStatistics runningBytes = attempts.values().stream()
                 .filter(each -> each.type().equals(type.id()))
                 .mapToLong(each -> estimateHeapBytes(each.delivery().payload().length))
                 .summaryStatistics();
         long nextJobBytes = estimateHeapBytes(queue.bytes() / queue.depth());
-        return attempts.isEmpty()
-                || (runningBytes.getCount() < type.concurrency()
-                        && runningBytes.getSum() + nextJobBytes <= heapBytesMax - heapBytes.get() - nextJobBytes);
+        // Each job adds to what the type uses, and takes as much from what it leaves free.
+        long fitting = (heapBytesMax - heapBytes.get() - runningBytes.getSum()) / (2 * nextJobBytes);
+        long count = Math.min(fitting, type.concurrency() - runningBytes.getCount());
+        return (int) Math.max(count, attempts.isEmpty() ? 1 : 0);
     }
 
     private synchronized void startAttempt(Attempt attempt) {
