@@ -115,9 +115,12 @@ final class PatternReminer {
         nextEndStreamId = "";
     }
 
-    /** Whether the room has all its records. Both retention and eviction remove the oldest first. */
+    /**
+     * Whether the room has all its records. Both retention and eviction remove the oldest first. Offset 0 was the marker
+     * of {@link LogProjectRooms#create}.
+     */
     private static boolean isComplete(RoomInfo room) {
-        return room.length() == 0 ? room.entriesAdded() == 0 : room.firstOffset() == 0;
+        return room.length() == 0 ? room.entriesAdded() <= 1 : room.firstOffset() <= 1;
     }
 
     /**
