@@ -40,8 +40,8 @@ import java.util.stream.LongStream;
  * Computes the ticks (firing times) of a cron expression in a time zone, by the rules of Vixie cron and with
  * {@link CronDayRules}. Times are milliseconds since 1970. Immutable.
  *
- * <p>cron-utils only parses the expression, because its own search for the next time handles daylight saving
- * differently.
+ * <p>cron-utils only parses the expression, because its own search misses ticks: it omits one that daylight saving
+ * skips, ignores the {@code L} of {@code 1,L}, and throws for {@code 31W} in a shorter month.
  */
 final class CronExpression {
     static final long NEVER = Long.MAX_VALUE;
