@@ -21,9 +21,8 @@ _SESSION_WINDOW = 4096
 _ENVELOPE_BYTES_MAX = 180
 # The server forgets a session after ten minutes.
 _REPEAT_SECONDS_MAX = 9 * 60
+# The server stops reading from a connection with more than 1,024 blocked commands.
 _WAITS_MAX = 1000
-# A server without connection.cancel stops reading from a connection that has 64 commands without an answer.
-_WAITS_MAX_WITHOUT_CANCEL = 48
 
 
 class Session:
@@ -158,8 +157,6 @@ class Calls:
         self._next_due = math.inf
         self._waits: set[Call] = set()
         """The long polls on the connection."""
-        self._server_cancels: bool | None = None
-        self._has_probed = False
         self.open: dict[int, Call] = {}
 
     def add(self, call: Call) -> None:
@@ -196,7 +193,7 @@ class Calls:
 
     def next_message(self) -> bytes | None:
         """Returns the next message to send, and counts its call as sent."""
-        can_wait = len(self._waits) < (_WAITS_MAX if self._server_cancels else _WAITS_MAX_WITHOUT_CANCEL)
+        can_wait = len(self._waits) < _WAITS_MAX
         while queue := self._cancels or (can_wait and self._held) or self._unsent:
             call = next(iter(queue.values()))
             if call.in_doubt and time.monotonic() > call.repeat_until:
@@ -229,17 +226,6 @@ class Calls:
     def _hold(self, call: Call) -> None:
         self._held[call.id] = call
         self._next_due = min(self._next_due, call.wait_ends)
-        if not self._has_probed:
-            self._send_cancel(0)
-
-    def _send_cancel(self, request_id: int) -> None:
-        """Its reply only says whether the server has the command. The request's own reply has the outcome."""
-
-        def answered(cancel: Call) -> None:
-            self._server_cancels = cancel.error is None or cancel.error.code != "UNKNOWN_COMMAND"
-
-        self._has_probed = True
-        self.add(Call("connection.cancel", {"request_id": str(request_id)}, on_done=answered, transient=True))
 
     def answered(self, answer: Fields, text: str) -> None:
         call = self.open.get(int(answer["request_id"]))
@@ -257,16 +243,7 @@ class Calls:
         self._waits.discard(call)
         error = server_error(answer["code"], answer["error"])
         call.in_doubt = error.code == "LEADER_LOST" or (call.in_doubt and error.code != "CANCELLED")
-        is_number_refused = error.code == "NOT_SUPPORTED" and call.name == "topic.publish"
-        if is_number_refused and call.in_doubt:
-            self.fail(call, IndeterminateError("CONNECTION_LOST", error.message))
-        elif is_number_refused and call.session and not call.done:
-            # A server below feature level 8 accepts this command only without a number.
-            call.session.answered(call.number)
-            call.session, call.number, call.is_numbered = None, 0, False
-            self._unsent[call.id] = call
-            self._changed()
-        elif self._tries_again(call, error) and (not call.done or call.may_have_popped):
+        if self._tries_again(call, error) and (not call.done or call.may_have_popped):
             call.due = time.monotonic() + pause(call.refusals, self._backoff)
             call.refusals += 1
             call.last_refusal = error
@@ -324,7 +301,7 @@ class Calls:
 
     def _end_wait(self, call: Call) -> None:
         if call.wait_ends and call in self._waits:
-            self._send_cancel(call.id)
+            self.add(Call("connection.cancel", {"request_id": str(call.id)}, transient=True))
         elif call.id in self._held:
             self._next_due = 0
         call.wait_ends = 0
@@ -349,8 +326,7 @@ class Calls:
 
     def are_settled(self) -> bool:
         """Whether no answer is worth waiting for before the connection is closed."""
-        endless = self._waits if self._server_cancels is False else ()
-        return all(call.transient or call in endless for call in self.open.values())
+        return all(call.transient for call in self.open.values())
 
     def too_large(self, reason: str) -> None:
         """The server has refused a message for its size. The largest one would end each later connection too."""
@@ -378,7 +354,6 @@ class Calls:
         self._unsent = OrderedDict(self.open)
         for emptied in (self._held, self._delayed, self._waits):
             emptied.clear()
-        self._server_cancels, self._has_probed = None, False
 
     def fail(self, call: Call, error: SynapError) -> None:
         """Ends a call for good."""

@@ -67,21 +67,16 @@ class JobWorker(QueueWorker):
             self._end_watch(attempt)
 
     def _complete(self, delivery: Delivery, result: object) -> None:
-        if not (self._returns_result and self._report_end(delivery, result)):
-            super()._complete(delivery, result)
-
-    def _report_end(self, delivery: Delivery, result: object) -> bool:
-        """Returns whether the job has ended. A server without `complete` only stores the result."""
+        if not self._returns_result:
+            return super()._complete(delivery, result)
         try:
             named = {"receipt": delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
-            run = self._call("jobs.report", type=self._type, **named)
-            return bool(run["status"] == "completed")
+            self._call("jobs.report", type=self._type, **named)
         except (SynapError, TypeError, ValueError) as error:
             if isinstance(error, SynapError) and error.code not in _RESULT_REFUSED:
                 raise
             log.error("the result of delivery %s of %s cannot be stored: %s", delivery.receipt, self._name, error)
             self._fail(delivery, PermanentFailure(f"the result cannot be stored: {error}"))
-            return True
 
     def _watch_slow_jobs(self) -> None:
         delay = _WATCH_AFTER_SECONDS

@@ -241,7 +241,7 @@ class Jobs:
                 return completed
             else:
                 if run.get("status") == "completed":
-                    # Without a wait, the reply to the start of an existing job lacks the result.
+                    # If no time is left for a wait, the reply to the start of an existing job lacks the result.
                     if not start or "result" in run:
                         return record(JobRun, run)
                     start, completed = None, record(JobRun, run)
@@ -249,7 +249,7 @@ class Jobs:
                 if run.get("status") in ("dead", "cancelled", "unknown"):
                     raise JobFailedError(record(JobRun, run))
                 start = failure = None
-            # A server that replies early, as one without `wait_ms` does, is polled with backoff.
+            # A server that replies early, as during a failover, is polled with backoff.
             failures = 0 if failure is None and time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 sleep(max(0, min(pause(failures - 1, BACKOFF), deadline - time.monotonic())))

@@ -1,7 +1,6 @@
 # Generated from aio/queues.py by generate.py. Do not edit.
 """Work queues."""
 
-import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from functools import partial
@@ -71,9 +70,7 @@ class Queues(Leases[Delivery]):
     def messages(self, queue: str, *, state: MessageState | None = None) -> Iterator[Fields]:
         """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
         for each in self._call.pages("queue.messages", queue=queue, state=state):
-            # A server of version 1.1 ignores the filter.
-            if state in (None, each.get("state")):
-                yield each
+            yield each
 
     def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
@@ -182,12 +179,6 @@ class Queues(Leases[Delivery]):
     def discard_dead_letters(self, queue: str, *message_ids: str) -> int:
         """Removes the dead letters with these ids, and returns how many. One that was redriven meanwhile stays."""
         return self._count("queue.remove", queue, "dead_ids", message_ids)
-
-    def remove_dead_letters(self, queue: str, *message_ids: str) -> int:
-        """Deprecated: it removes the messages with these ids, also if they are not dead letters. Returns how many."""
-        warning = "remove_dead_letters also removes a message that was redriven meanwhile; use discard_dead_letters"
-        warnings.warn(warning, DeprecationWarning, stacklevel=2)
-        return self._count("queue.remove", queue, "ids", message_ids)
 
     def _count(self, command: str, queue: str, argument: str, ids: tuple[str, ...]) -> int:
         """Returns for how many ids the command has succeeded."""

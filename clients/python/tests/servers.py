@@ -93,17 +93,6 @@ async def eventually(condition: Callable[[], object]) -> None:
         await asyncio.sleep(0.01)
 
 
-def renamed(frames: bytes, old: bytes, new: bytes) -> bytes:
-    """Replaces a text in the short masked frames of a client by one of the same length."""
-    result = bytearray()
-    while len(frames) >= 6 and 0x80 <= frames[1] < 0xFE:
-        head, end = frames[:6], 6 + frames[1] - 0x80
-        payload = bytes(byte ^ head[2 + i % 4] for i, byte in enumerate(frames[6:end])).replace(old, new)
-        result += head + bytes(byte ^ head[2 + i % 4] for i, byte in enumerate(payload))
-        frames = frames[end:]
-    return bytes(result) + frames
-
-
 def take(subscription: Subscription[E], kind: type[T]) -> T:
     event = subscription.get(LIMIT)
     assert isinstance(event, kind), event
@@ -125,8 +114,6 @@ class Proxy:
         """The next connection on which the server sends this ends before it."""
         self.renamed_error: tuple[bytes, bytes] | None = None
         """A code of the server, and one that is not longer, which the client gets instead."""
-        self.renamed_command: tuple[bytes, bytes] | None = None
-        """For `renamed`."""
         threading.Thread(target=self._accept, daemon=True).start()
 
     def _accept(self) -> None:
@@ -154,8 +141,6 @@ class Proxy:
                 if answers and self.renamed_error:
                     code, other = (b'"%s"' % each for each in self.renamed_error)
                     data = data.replace(code, other.ljust(len(code)))
-                if not answers and self.renamed_command:
-                    data = renamed(data, *self.renamed_command)
                 if not (answers and self.drops_answers):
                     target.sendall(data)
         with suppress(OSError):

@@ -206,18 +206,6 @@ class CancellationTest(AsyncTest):
         await self.far.close()
         self.assertEqual(await self.near.lists.range(self.name), ["a", "b"])
 
-    async def test_server_without_cancel_gets_back_what_a_cancelled_pop_takes_later(self) -> None:
-        self.proxy.renamed_command = (b"connection.cancel", b"connection.absent")
-        await self.far.connect()
-        pop: asyncio.Future[object] = asyncio.create_task(self.far.lists.take_first(self.name, wait=LIMIT))
-        await eventually(lambda: self.far._call.link.calls._waits)
-        await cancel(pop)
-        await self.far.connect()
-        self.assertIs(self.far._call.link.calls._server_cancels, False)
-        await self.far.lists.add_last(self.name, "a")
-        await eventually(lambda: not self.far._call.link.calls.open)
-        self.assertEqual(await self.near.lists.range(self.name), ["a"])
-
     async def test_item_that_cannot_be_put_back_is_logged(self) -> None:
         await self.near.lists.add_last(self.name, "precious")
         with self.assertLogs("synap", "ERROR") as logs:

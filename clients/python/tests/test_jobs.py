@@ -61,8 +61,7 @@ class DeadLetterTest(ClientTest):
             queues.reject(delivery, error=f"no {delivery.message_id}")
         letter = queues.dead_letter(name, "1")
         self.assertEqual((letter.payload, letter.reason, letter.error, letter.deaths), (b"\xff", "rejected", "no 1", 1))
-        with self.assertWarns(DeprecationWarning):
-            self.assertEqual([queues.remove_dead_letters(name), queues.remove_dead_letters(name, "1", "9")], [0, 1])
+        self.assertEqual(queues.discard_dead_letters(name, "1", "9"), 1)
         with self.fails(RejectedError, "MESSAGE_NOT_FOUND"):
             queues.dead_letter(name, "1")
         self.assertEqual([queues.redrive(name, ids=ids)["done"] for ids in ([], ["9"])], [0, 0])

@@ -23,8 +23,6 @@ interface Call extends Envelope {
   /** When the wait of its first attempt ends, by `performance.now()`. */
   waitEndsAt?: number;
   sequence?: Sequence;
-  /** Whether it is sent with a number of a session. */
-  numbered: boolean;
   /** All attempts of an idempotent write share it, so that the server refuses one that arrives after a later one. */
   retryId?: string;
   attempts: number;
@@ -58,10 +56,8 @@ const PENDING_BYTES_MAX = 32 << 20;
 const BACKLOG_BYTES_MAX = 512 << 20;
 /** Over HTTP each call needs a connection. */
 const HTTP_PENDING_MAX = 64;
-/** A server with `connection.cancel` keeps reading with 1,024 blocked commands. */
+/** The server stops reading from a connection with more than 1,024 blocked commands. */
 const WAITING_MAX = 1_000;
-/** Any other server stops reading at 64 unanswered commands. Some stay free for other calls and the heartbeat. */
-const WAITING_WITHOUT_CANCEL_MAX = 48;
 /** The grace period for the reply of a pop or receive after its abort or timeout. */
 const CANCEL_MS_MAX = 2_000;
 /** The server forgets a session after ten minutes. */
@@ -89,8 +85,6 @@ export class Calls implements LinkUser {
   #pendingWaits = 0;
   /** The requests that wait at the server, also those whose call has failed. */
   #waiting = 0;
-  /** Undefined until this connection's server was asked. */
-  #waitingMax: number | undefined;
   #refusals = 0;
   #pause: ReturnType<typeof setTimeout> | undefined;
   #onEmpty: (() => void) | undefined;
@@ -154,7 +148,6 @@ export class Calls implements LinkUser {
 
   #disconnected(): void {
     this.#waiting = 0;
-    this.#waitingMax = undefined;
     this.#parked.clear();
   }
 
@@ -175,7 +168,6 @@ export class Calls implements LinkUser {
         command,
         args,
         waitMs: waitOf(args),
-        numbered: NUMBERED.test(command),
         attempts: 0,
         sent: false,
         doubt: false,
@@ -236,7 +228,7 @@ export class Calls implements LinkUser {
 
   #send(call: Call): void {
     if (call.sent || this.#pause || this.#link.state !== 'connected') return;
-    if (call.waitMs && !this.#canWait()) return this.#park(call);
+    if (call.waitMs && this.#waiting >= WAITING_MAX) return void this.#parked.add(call);
     if (call.doubt && Date.now() - (call.firstSentAt ?? 0) > REPEAT_MS_MAX) {
       const message = 'the connection was lost for too long to retry the call';
       return this.#fail(call, { code: 'CONNECTION_LOST', message });
@@ -244,7 +236,7 @@ export class Calls implements LinkUser {
     if (call.waitMs) this.#waiting++;
     call.sent = true;
     call.firstSentAt ??= Date.now();
-    if (call.numbered) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
+    if (NUMBERED.test(call.command)) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
     else if (IDEMPOTENT.test(call.command)) call.retryId ??= randomId();
     call.attempts++;
     call.cancel = this.#link.send(nextFields(call) + attemptFields(call), (answer) => {
@@ -255,22 +247,8 @@ export class Calls implements LinkUser {
     });
   }
 
-  #canWait(): boolean {
-    return this.#waiting < (this.#overHttp ? WAITING_MAX : (this.#waitingMax ?? WAITING_WITHOUT_CANCEL_MAX));
-  }
-
-  #park(call: Call): void {
-    this.#parked.add(call);
-    if (this.#waitingMax || this.#overHttp) return;
-    this.#waitingMax = WAITING_WITHOUT_CANCEL_MAX;
-    this.#link.send('"command":"connection.cancel","payload":{"request_id":"0"}', ({ success }) => {
-      if (success) this.#waitingMax = WAITING_MAX;
-      this.#unpark();
-    });
-  }
-
   #unpark(): void {
-    while (this.#parked.size > 0 && this.#canWait()) this.#send(this.#parked.shift());
+    while (this.#parked.size > 0 && this.#waiting < WAITING_MAX) this.#send(this.#parked.shift());
   }
 
   #answered(call: Call, answer: Answer): void {
@@ -284,14 +262,6 @@ export class Calls implements LinkUser {
       if (error.code === 'CANCELLED') call.doubt = false;
       call.sent = error.outcomeUnknown || error.code === 'CONNECTION_LOST';
       return this.#fail(call, call.ending);
-    }
-    if (error.code === 'NOT_SUPPORTED' && call.command === 'topic.publish' && call.numbered) {
-      if (call.doubt) return this.#fail(call, { code: 'CONNECTION_LOST', message: error.message });
-      // A server below feature level 8 accepts this command only without a number.
-      call.sequence?.release();
-      delete call.sequence;
-      call.numbered = call.sent = false;
-      return this.#send(call);
     }
     if (error.code === 'LEADER_LOST' && isOrdered(call) && !this.#overHttp) {
       // The server has repeated what it could. This write would be executed after later ones.
@@ -332,7 +302,7 @@ export class Calls implements LinkUser {
     if (call.ending) return;
     const endsSoon = call.waitMs < CANCEL_MS_MAX;
     const fail = () => this.#fail(call, failure);
-    if (call.sent && call.waitMs && !this.#overHttp) call.cancel?.(undefined, endsSoon ? undefined : fail);
+    if (call.sent && call.waitMs && !this.#overHttp) call.cancel?.();
     // Over HTTP only a closed connection ends a wait.
     if (!call.sent || !REMOVES.test(call.command) || (this.#overHttp && !endsSoon)) return fail();
     call.ending = failure;

@@ -125,7 +125,6 @@ export class JobWaits {
     checkOptions('the wait for a job', call, 'signal durability replicas replicasTimeoutMs traceparent');
     let failure: SynapError | undefined;
     let failures = 0;
-    let completed: JobRun<R> | undefined;
     for (;;) {
       const sentAt = performance.now();
       const leftMs = Math.max(1, Math.ceil(deadline - sentAt));
@@ -133,21 +132,14 @@ export class JobWaits {
       const options = { ...call, timeoutMs: Math.min(leftMs + REPLY_MS, 2 ** 31 - 1) };
       try {
         const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
-        if (run.status === 'completed') {
-          // A server of version 1.1 answers the key of a completed job without the result.
-          if (!start || 'result' in run) return run;
-          [start, completed] = [undefined, run];
-          continue;
-        }
+        if (run.status === 'completed') return run;
         if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
         start = failure = undefined;
       } catch (error) {
-        // The run has just left the history.
-        if (completed && error instanceof SynapError && error.code === 'JOB_NOT_FOUND') return completed;
         if (!isTransient(error)) throw error;
         failure = error;
       }
-      // A server that replies early, as one without `wait_ms` does, is polled with backoff.
+      // A server that replies early, as during a failover, is polled with backoff.
       if (!failure && performance.now() - sentAt >= waitMs / 2) failures = 0;
       else await pause(Math.min(deadline - performance.now(), backoff(BACKOFF, failures++)), call.signal);
       if (performance.now() >= deadline) throw new JobTimeoutError(id, timeoutMs, failure);

@@ -66,9 +66,8 @@ export class JobWorker extends QueueWorker {
     const [verb, args] = settlement;
     if (verb !== 'ack' || !args) return super.settleOne(receipt, settlement);
     try {
-      const report = { type: this.#type, receipt, ...args };
-      const { status } = await this.synap.command<JobRun>('jobs.report', report);
-      if (status === 'completed') return undefined;
+      await this.synap.command('jobs.report', { type: this.#type, receipt, ...args });
+      return undefined;
     } catch (error) {
       if (!(error instanceof SynapError)) throw error;
       if (GONE.test(error.code)) return error;
@@ -76,8 +75,6 @@ export class JobWorker extends QueueWorker {
       const { message } = this.failed(new SynapError(error.code, unstorable(error).message, { cause: error }));
       return super.settleOne(receipt, ['reject', { error: message }]);
     }
-    // A server without `complete` has only stored the result.
-    return super.settleOne(receipt, ['ack']);
   }
 
   protected override async refused(held: Held<Delivery>, error: unknown): Promise<void> {

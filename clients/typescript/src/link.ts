@@ -16,8 +16,8 @@ export interface Answer {
   code: string;
 }
 
-/** Ends the wait of a request. `onUnsupported` is called if the server cannot do that. */
-export type Cancel = (error?: SynapError, onUnsupported?: () => void) => void;
+/** Ends the wait of a request. */
+export type Cancel = (error?: SynapError) => void;
 
 /** Takes commands to the server. */
 export interface Channel {
@@ -102,9 +102,8 @@ export class Link implements Channel {
     this.#answers.set(id, onAnswer);
     // Without the mark, the server would name a completion room and a correlation id after the id.
     this.#socket?.send(`{"request_id":"${id}","generated_id":true,${fields}}`);
-    return (_, onUnsupported) => {
-      if (!this.#answers.has(id)) return;
-      this.ask('connection.cancel', { request_id: id }, ({ code }) => code === 'UNKNOWN_COMMAND' && onUnsupported?.());
+    return () => {
+      if (this.#answers.has(id)) this.ask('connection.cancel', { request_id: id });
     };
   }
 

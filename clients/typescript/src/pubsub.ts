@@ -1,6 +1,5 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
-import { invalid } from './errors.js';
 import { type Fields, only, valueOf } from './fields.js';
 import type { Handler, SubscribeOptions, Subscription } from './subscription.js';
 import { contentField } from './values.js';
@@ -36,10 +35,6 @@ export class PubSub {
     options: { metadata?: Record<string, string> } = {},
     call?: CommandOptions,
   ): Promise<number> {
-    // Earlier servers replace a lone surrogate in the metadata.
-    if (this.#synap.exactValues && /\p{Surrogate}/u.test(Object.entries(options.metadata ?? {}).join())) {
-      throw invalid('the metadata contains a lone surrogate');
-    }
     const args = { ...options, topic: channel, ...contentField('payload', payload, this.#synap) };
     return (await this.#synap.command<{ subscribers_matched: number }>('pubsub.publish', args, call))
       .subscribers_matched;

@@ -1,8 +1,8 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
-import { SynapError, messageOf } from './errors.js';
+import { messageOf } from './errors.js';
 import { type Fields, asBytes, asJson, asText, only, valueOf } from './fields.js';
-import { type LeaseOptions, LeaseWorker, type Settlement, heldCount, postponement } from './leases.js';
+import { type LeaseOptions, LeaseWorker, heldCount, postponement } from './leases.js';
 import type { Live } from './subscription.js';
 import { PermanentFailure, type WorkHandler, delayOf } from './worker.js';
 
@@ -123,20 +123,6 @@ export class QueueWorker extends LeaseWorker<Delivery> {
 
   protected identityOf({ id, publishedMs }: Delivery): string {
     return `${id} ${publishedMs}`;
-  }
-
-  /** A server below feature level 9 cannot postpone. The delay then uses an attempt, as the end of the lease would. */
-  protected override async settleOne(receipt: string, settlement: Settlement): Promise<SynapError | undefined> {
-    try {
-      return await super.settleOne(receipt, settlement);
-    } catch (error) {
-      const delay_ms = settlement[1]?.delay_ms;
-      if (!delay_ms || !(error instanceof SynapError) || !/^(INVALID_ARGUMENT|FEATURE_NOT_READY)$/.test(error.code)) {
-        throw error;
-      }
-      const { message } = this.failed(new SynapError(error.code, `cannot postpone: ${error.message}`));
-      return super.settleOne(receipt, ['nack', { error: message, delay_ms }]);
-    }
   }
 
   protected override pause(): Promise<void> {

@@ -120,8 +120,8 @@ export class Queues {
   }
 
   async stats(queue: string, call?: CommandOptions): Promise<QueueStats> {
-    const stats = await this.#synap.command<{ workers?: Fields[] }>('queue.stats', { queue }, call);
-    return camel({ ...stats, workers: (stats.workers ?? []).map(camel) });
+    const stats = await this.#synap.command<{ workers: Fields[] }>('queue.stats', { queue }, call);
+    return camel({ ...stats, workers: stats.workers.map(camel) });
   }
 
   /** Lists messages without receiving them. */
@@ -131,8 +131,7 @@ export class Queues {
     call?: CommandOptions,
   ): AsyncGenerator<ListedMessage> {
     for await (const fields of pages(this.#synap, 'queue.messages', { ...snake(filter), queue }, call)) {
-      // A server of version 1.1 ignores the filter.
-      if (!filter.state || fields.state === filter.state) yield withId<ListedMessage>(fields);
+      yield withId<ListedMessage>(fields);
     }
   }
 
@@ -239,15 +238,6 @@ export class Queues {
   /** Removes dead letters by their ids, and returns how many. A message that was redriven meanwhile stays. */
   discardDeadLetters(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
     return this.#count('queue.remove', queue, 'dead_ids', ids, call);
-  }
-
-  /**
-   * Removes messages by their ids, and returns how many existed.
-   *
-   * @deprecated It also removes a message that was redriven meanwhile. Use `discardDeadLetters`.
-   */
-  removeDeadLetters(queue: string, ids: readonly string[], call?: CommandOptions): Promise<number> {
-    return this.#count('queue.remove', queue, 'ids', ids, call);
   }
 
   /** Removes all dead letters, and returns their number. */

@@ -104,7 +104,7 @@ export class TokenRenewal implements LinkUser {
   }
 }
 
-/** The remaining lifetime of a JWT, for a server that does not report it; NaN for an API key. */
+/** The remaining lifetime of a JWT, which a server without accounts does not report; NaN for an API key. */
 function secondsLeft(token: string): number {
   try {
     const claims = atob((token.split('.')[1] ?? '').replaceAll('-', '+').replaceAll('_', '/'));

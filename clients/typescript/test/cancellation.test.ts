@@ -36,6 +36,7 @@ function tap(rewrite = (text: string) => text): Tap {
   return { Socket, sent, hold: () => (held = []), held: () => held?.length ?? 0, pass };
 }
 
+/** The wait continues, as if the cancel were lost on its way. */
 const withoutCancel = (text: string) => text.replace('connection.cancel', 'connection.unknown');
 
 interface Source {
@@ -110,7 +111,7 @@ describe.each(Object.keys(SOURCES) as (keyof typeof SOURCES)[])('%s', (command) 
     expect(JSON.stringify(await taken)).toContain('"one"');
   });
 
-  test('gives an item back if the server cannot cancel', async () => {
+  test('gives back an item that it takes after the call has failed', async () => {
     const { synap, socket, controller, source, taken } = await waiting(withoutCancel);
     controller.abort();
     expect(await failure(taken)).toMatchObject({ code: 'ABORTED', outcomeUnknown: true });
@@ -170,16 +171,6 @@ test('waits on many keys all reach the server, beside other calls', async () => 
   expect(await waits[900]).toBe('one');
   controller.abort();
   expect((await outcomes).filter(({ status }) => status === 'rejected')).toHaveLength(1_199);
-});
-
-test('a server that cannot cancel gets so few waits that it reads on', async () => {
-  const [socket, key] = [tap(withoutCancel), name()];
-  const { lists } = client({ WebSocket: socket.Socket });
-  const waits = range(100).map(() => lists.takeFirst(key, 600_000));
-  await lists.size(key);
-  expect(socket.sent.filter((each) => each.includes('blpop'))).toHaveLength(48);
-  await lists.addLast(key, range(100).map(String));
-  expect((await Promise.all(waits)).map(Number).sort((a, b) => a - b)).toEqual(range(100));
 });
 
 test('a wait outlasts more results than a session keeps', async () => {

@@ -6,15 +6,13 @@ import { all, client, failure, gate, name, proxied, range } from './support.js';
 const HOUR_MS = 3_600_000;
 const quiet = { onError: () => {} };
 
-/** A client that records its commands. It drops the arguments in `unknown`, as a server of version 1.1 would. */
-function recording(...unknown: string[]): [Synap, string[]] {
+/** A client that records its commands. */
+function recording(): [Synap, string[]] {
   const commands: string[] = [];
   class Recorder extends WebSocket {
     override send(text: string): void {
       commands.push((JSON.parse(text) as { command: string }).command);
-      super.send(
-        JSON.stringify(JSON.parse(text), (key, value: unknown) => (unknown.includes(key) ? undefined : value)),
-      );
+      super.send(text);
     }
   }
   return [client({ WebSocket: Recorder }), commands];
@@ -69,19 +67,11 @@ describe('results', () => {
     proxy.unblock();
     expect([(await run).result, handler.mock.calls.length]).toEqual(['kept', 1]);
   });
-
-  test('a worker acknowledges the job itself if the server cannot complete it', async () => {
-    const [synap] = recording('complete');
-    const { type, queue } = await declared(synap);
-    synap.jobs.worker(type, () => 7, { returnsResult: true });
-    expect((await synap.jobs.runAndWait(type)).result).toBe(7);
-    expect(await synap.queues.stats(queue)).toMatchObject({ acked: 1 });
-  });
 });
 
 describe('waits', () => {
-  test('a server without wait_ms is polled, and a repeated start gets the result', async () => {
-    const [synap] = recording('wait_ms');
+  test('a repeated start gets the result', async () => {
+    const synap = client();
     const { type } = await declared(synap);
     synap.jobs.worker(type, () => 7, { returnsResult: true });
     const resultOfStart = async () => (await synap.jobs.runAndWait(type, 1, { key: 'k' })).result;

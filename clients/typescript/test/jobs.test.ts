@@ -72,7 +72,7 @@ test('dead letters of a queue are read and removed', async () => {
   await queues.redrive(queue, { ids: [] });
   expect(await queues.redriveState(queue)).toEqual({ active: false, halted: false, redriven: 0, diedAgain: 0 });
   expect(await queues.stopRedrive(queue)).toBe(false);
-  expect([await queues.removeDeadLetters(queue, ['1', '9']), await queues.purgeDeadLetters(queue)]).toEqual([1, 2]);
+  expect([await queues.discardDeadLetters(queue, ['1', '9']), await queues.purgeDeadLetters(queue)]).toEqual([1, 2]);
 });
 
 test('dead letters of a shared group are read, redriven and removed', async () => {

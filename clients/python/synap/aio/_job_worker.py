@@ -79,21 +79,16 @@ class AsyncJobWorker(AsyncQueueWorker):
             self._end_watch(attempt)
 
     async def _complete(self, delivery: Delivery, result: object) -> None:
-        if not (self._returns_result and await self._report_end(delivery, result)):
-            await super()._complete(delivery, result)
-
-    async def _report_end(self, delivery: Delivery, result: object) -> bool:
-        """Returns whether the job has ended. A server without `complete` only stores the result."""
+        if not self._returns_result:
+            return await super()._complete(delivery, result)
         try:
             named = {"receipt": delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
-            run = await self._call("jobs.report", type=self._type, **named)
-            return bool(run["status"] == "completed")
+            await self._call("jobs.report", type=self._type, **named)
         except (SynapError, TypeError, ValueError) as error:
             if isinstance(error, SynapError) and error.code not in _RESULT_REFUSED:
                 raise
             log.error("the result of delivery %s of %s cannot be stored: %s", delivery.receipt, self._name, error)
             await self._fail(delivery, PermanentFailure(f"the result cannot be stored: {error}"))
-            return True
 
     async def _watch_slow_jobs(self) -> None:
         delay = _WATCH_AFTER_SECONDS

@@ -1,7 +1,6 @@
 """Work queues."""
 
 import json
-import warnings
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -142,9 +141,7 @@ class AsyncQueues(AsyncLeases[Delivery]):
     async def messages(self, queue: str, *, state: MessageState | None = None) -> AsyncIterator[Fields]:
         """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
         async for each in self._call.pages("queue.messages", queue=queue, state=state):
-            # A server of version 1.1 ignores the filter.
-            if state in (None, each.get("state")):
-                yield each
+            yield each
 
     async def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
@@ -257,12 +254,6 @@ class AsyncQueues(AsyncLeases[Delivery]):
     async def discard_dead_letters(self, queue: str, *message_ids: str) -> int:
         """Removes the dead letters with these ids, and returns how many. One that was redriven meanwhile stays."""
         return await self._count("queue.remove", queue, "dead_ids", message_ids)
-
-    async def remove_dead_letters(self, queue: str, *message_ids: str) -> int:
-        """Deprecated: it removes the messages with these ids, also if they are not dead letters. Returns how many."""
-        warning = "remove_dead_letters also removes a message that was redriven meanwhile; use discard_dead_letters"
-        warnings.warn(warning, DeprecationWarning, stacklevel=2)
-        return await self._count("queue.remove", queue, "ids", message_ids)
 
     async def _count(self, command: str, queue: str, argument: str, ids: tuple[str, ...]) -> int:
         """Returns for how many ids the command has succeeded."""

@@ -268,7 +268,7 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
         if failure is not None:
             await self._fail(attempt.delivery, failure)
         elif attempt.postponed:
-            await self._postpone(attempt.delivery, attempt.postponed.delay)
+            await self._leases.nack(attempt.delivery, delay=attempt.postponed.delay or None, release=True)
         else:
             await self._complete(attempt.delivery, result)
 
@@ -285,16 +285,6 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
     async def _fail(self, delivery: D, failure: BaseException) -> None:
         settle = self._leases.reject if isinstance(failure, PermanentFailure) else self._leases.nack
         await settle(delivery, error=f"{type(failure).__name__}: {failure}")
-
-    async def _postpone(self, delivery: D, delay: float) -> None:
-        """A server below feature level 9 cannot. The delay then uses an attempt, as the end of the lease would."""
-        try:
-            await self._leases.nack(delivery, delay=delay or None, release=True)
-        except SynapError as error:
-            if error.code not in ("INVALID_ARGUMENT", "FEATURE_NOT_READY"):
-                raise
-            log.warning("the worker of %s cannot postpone: %s", self._name, error)
-            await self._leases.nack(delivery, delay=delay, error=f"cannot postpone: {error}")
 
     async def _is_cancelled(self, attempt: Attempt[D], code: str) -> bool:
         """Whether the server has refused its receipt with this code because its job was cancelled."""

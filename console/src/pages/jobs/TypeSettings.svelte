@@ -24,8 +24,7 @@
 </script>
 
 <Action label="Edit" title="Edit the type {jobType.type}" submit="Save" onopen={() => (edited = {})} run={save}>
-  <!-- A server of version 1.1 has no limits. -->
-  {#each NAMES.filter((name) => name in jobType) as name (name)}
+  {#each NAMES as name (name)}
     <Setting
       {name}
       {...FIELDS[name]}

@@ -9,9 +9,9 @@ export interface JobType extends Record<'waiting' | 'running' | 'completed' | 'd
   queue: string;
   paused: boolean;
   attempts_max: number;
-  in_flight_max?: number;
-  rate_max?: number;
-  rate_period_ms?: number;
+  in_flight_max: number;
+  rate_max: number;
+  rate_period_ms: number;
   workers_connected?: number;
 }
 

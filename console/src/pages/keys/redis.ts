@@ -87,20 +87,13 @@ export function readKey<R extends Reply>(key: KeyAddress, [name = '', ...rest]: 
   return read<R>(key.database, [name, bytesOfName(key.name), ...rest], signal);
 }
 
-/** A leader of an earlier release would ignore the database, and write to database 0. It refuses this PING. */
-async function checkDatabases(databases: number[]) {
-  if (databases.some((each) => each !== 0)) await read(0, ['PING']);
-}
-
 export async function execute(database: number, command: Command): Promise<Reply> {
-  await checkDatabases([database]);
   return replyOf(await post('redis.call', payloadOf(database, command)));
 }
 
 /** Runs a transaction, like EXEC. A command that fails has its error as its reply. */
 export async function executeAll(steps: { database: number; command: Command }[]): Promise<Reply[]> {
   type Results = { results: (Encoded | { code: string; error: string })[] };
-  await checkDatabases(steps.map((step) => step.database));
   const commands = steps.map((step) => ({ command: 'redis.call', payload: payloadOf(step.database, step.command) }));
   const { results } = await post<Results>('transaction.run', { commands });
   return results.map((each) => ('result' in each ? replyOf(each) : new SynapError(each.code, each.error)));

@@ -27,8 +27,7 @@
     {#each Object.entries(SETTINGS) as [title, group] (title)}
       <section class="card stack">
         <h2>{title}</h2>
-        <!-- A server of version 1.1 has no limits across workers. -->
-        {#each Object.entries(group).filter(([name]) => name in settings) as [name, described] (name)}
+        {#each Object.entries(group) as [name, described] (name)}
           <Setting {name} {...described} bind:value={() => shown(name), (value) => (edited[name] = value)} />
         {/each}
         {#if title === 'Size and retention'}

@@ -7,7 +7,7 @@
   let { stats }: { stats: Stats } = $props();
 
   /** Several workers can have the same name. */
-  const rows = $derived(stats.workers?.map((worker, at) => ({ ...worker, at })) ?? []);
+  const rows = $derived(stats.workers.map((worker, at) => ({ ...worker, at })));
   const name = ({ consumer, consumer_base64 }: Worker) => nameOf(consumer, consumer_base64) || '(unnamed)';
   const columns: Column<(typeof rows)[number]>[] = [
     { title: 'Worker', text: name, sort: name },
@@ -29,6 +29,6 @@
   key={({ at }) => at}
   empty="No worker is connected. A worker counts while it subscribes, waits in a receive, or holds a message."
 />
-{#if Number(stats.workers_connected) > rows.length}
+{#if stats.workers_connected > rows.length}
   <p class="muted">Only the first {count(rows.length)} of {count(stats.workers_connected)} are shown.</p>
 {/if}

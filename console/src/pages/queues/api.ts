@@ -10,8 +10,7 @@ export interface Counts {
   ready: number;
   delayed: number;
   in_flight: number;
-  /** Absent if a server of version 1.1 has answered. */
-  workers_connected?: number;
+  workers_connected: number;
   dead_letters: number;
   oldest_ready_age_ms: number;
   published: number;
@@ -30,7 +29,7 @@ export interface Worker {
 }
 
 export interface Stats extends Counts {
-  workers?: Worker[];
+  workers: Worker[];
   waiting: number;
   bytes: number;
   dead_lettered: number;

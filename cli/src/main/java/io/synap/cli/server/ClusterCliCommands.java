@@ -112,19 +112,12 @@ public final class ClusterCliCommands {
         return isHealthy ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    /** Earlier versions report no progress, but list such a server as a spare that answers and has no known lag. */
     private static boolean isInFullSync(Value member) {
-        return !member.get("full_sync").isNull()
-                || (member.get("role").text().equals("spare")
-                        && member.get("answers").flag()
-                        && member.get("behind").isNull());
+        return !member.get("full_sync").isNull();
     }
 
     private static String describeStage(Value member) {
         Value progress = member.get("full_sync");
-        if (progress.isNull()) {
-            return "";
-        }
         if (!progress.get("copy_bytes").isNull()) {
             long totalBytes = progress.get("copy_bytes").integer();
             return ", and has copied " + 100 * progress.get("copied_bytes").integer() / totalBytes + " % of "

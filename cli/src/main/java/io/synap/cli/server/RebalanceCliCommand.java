@@ -116,14 +116,9 @@ final class RebalanceCliCommand {
 
     /** Adds the disk columns only if some row has data on disk. */
     private static List<String> columns(List<String> baseColumns, List<Value> rows, String... diskColumns) {
-        return rows.stream().allMatch(row -> diskBytes(row, "disk_bytes") == 0)
+        return rows.stream().allMatch(row -> row.get("disk_bytes").integer() == 0)
                 ? baseColumns
                 : Stream.concat(baseColumns.stream(), Stream.of(diskColumns)).toList();
-    }
-
-    /** Returns 0 if the field is absent, as it is on servers without on-disk stream history. */
-    private static long diskBytes(Value object, String field) {
-        return object.get(field).isNull() ? 0 : object.get(field).integer();
     }
 
     private static String summary(Value rebalance) {
@@ -140,7 +135,7 @@ final class RebalanceCliCommand {
     }
 
     private static String describePlan(Value rebalance) {
-        long diskBytes = diskBytes(rebalance, "pending_disk_bytes");
+        long diskBytes = rebalance.get("pending_disk_bytes").integer();
         return "shards to move: " + rebalance.get("pending").integer() + ", with "
                 + rebalance.get("pending_bytes").integer() + " bytes"
                 + (diskBytes == 0 ? "" : " in memory and " + diskBytes + " on disk");

@@ -44,8 +44,7 @@ final class ShardingCliCommands {
     /**
      * The confirmation prompt and result label of one variant of {@code take-over}.
      *
-     * @param scriptsConfirm whether non-interactive runs must pass {@code --yes}. For compatibility with existing
-     *     scripts, only {@code --discard} requires it
+     * @param scriptsConfirm whether non-interactive runs must pass {@code --yes}
      */
     private record TakeOverMode(String question, boolean scriptsConfirm, String resultLabel) {}
 

@@ -7,7 +7,6 @@ import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.LeasedMessage;
 import io.synap.client.transport.Caller;
-import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.PostponeException;
@@ -23,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One call of a job's handler: it sends the reports and the result, and passes a cancellation on. Thread-safe. */
 final class JobAttempt {
-    private static final Command ACK = Command.inSession("queue.ack");
-
     /** The errors that say that the server will never accept a result. */
     private static final List<ErrorCode> RESULT_REFUSALS = List.of(
             ErrorCode.INVALID_ARGUMENT,
@@ -183,14 +180,7 @@ final class JobAttempt {
                 .exceptionallyCompose(failure -> checkCancel(failure)
                         .thenCompose(done -> isCancelled()
                                 ? CompletableFuture.completedStage(JobStatus.CANCELLED)
-                                : CompletableFuture.<JobStatus>failedStage(permanentIfRefused(failure))))
-                // A server of version 1.1 ignores "complete", and only stores the result.
-                .thenCompose(status -> status.hasEnded() ? CompletableFuture.completedStage(true) : ack(receipt));
-    }
-
-    private CompletionStage<Boolean> ack(String receipt) {
-        return caller.call(
-                ACK, Arguments.none().text("queue", delivery().queue()).text("receipt", receipt), any -> true);
+                                : CompletableFuture.<JobStatus>failedStage(permanentIfRefused(failure))));
     }
 
     private static Throwable permanentIfRefused(Throwable failure) {

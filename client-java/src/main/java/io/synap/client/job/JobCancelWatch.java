@@ -17,9 +17,6 @@ final class JobCancelWatch {
     /** Quicker handlers cost no call. */
     private static final Duration START_DELAY = Duration.ofMillis(250);
 
-    /** A server that answers so many consecutive long polls at once does not know {@code wait_ms}. */
-    private static final int EARLY_REPLIES_MAX = 3;
-
     /** After so many replies that show an end, the history no longer lags: another worker has ended the job. */
     private static final int ENDED_REPLIES_MAX = 20;
 
@@ -31,7 +28,6 @@ final class JobCancelWatch {
     private final String directRunId;
     private final Runnable onCancelled;
     private final Backoff backoff = JobCommands.newBackoff();
-    private final AtomicInteger earlyReplies = new AtomicInteger();
     private final AtomicInteger endedReplies = new AtomicInteger();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Value> currentCall;
@@ -114,10 +110,9 @@ final class JobCancelWatch {
                 sendAfter(backoff.next());
             }
         } else if (earlyUntilNanos - System.nanoTime() <= 0) {
-            earlyReplies.set(0);
             backoff.reset();
             sendAfter(Duration.ZERO);
-        } else if (earlyReplies.incrementAndGet() < EARLY_REPLIES_MAX) {
+        } else {
             sendAfter(backoff.next());
         }
     }

@@ -1,12 +1,10 @@
 package io.synap.client.job;
 
 import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.work.Backoff;
-import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,7 +44,7 @@ final class JobResultWait<R> {
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile @Nullable Throwable lastFailure;
 
-    /** Before this time, a reply without an end shows that the server has not waited, as version 1.1 does not. */
+    /** A reply without an end that arrives before this time, as during a failover, is followed by a backoff. */
     private volatile long earlyUntilNanos;
 
     JobResultWait(Caller caller, JobCallLimits limits, Codec<R> results, String id, Duration timeout) {
@@ -116,14 +114,9 @@ final class JobResultWait<R> {
     private void onReply(Value reply) {
         JobRun<R> run = new JobRun<>(reply, results);
         boolean isImmediate = earlyUntilNanos - System.nanoTime() > 0;
-        // A server of version 1.1 answers the key of a completed job at once, and without the result.
-        boolean mayLackResult =
-                start != null && isImmediate && reply.get("result").isNull();
         start = null;
         lastFailure = null;
-        if (run.status() == JobStatus.COMPLETED && mayLackResult) {
-            readResult(run);
-        } else if (run.status() == JobStatus.COMPLETED) {
+        if (run.status() == JobStatus.COMPLETED) {
             ended.complete(run);
         } else if (run.status().hasEnded()) {
             ended.completeExceptionally(new JobFailedException(run));
@@ -133,19 +126,6 @@ final class JobResultWait<R> {
             backoff.reset();
             sendAgain(Duration.ZERO);
         }
-    }
-
-    private void readResult(JobRun<R> completed) {
-        var unused = caller.call(JobCommands.GET_RUN, lookup).whenComplete((reply, failure) -> {
-            if (failure == null) {
-                ended.complete(new JobRun<>(reply, results));
-            } else if (failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND)) {
-                // The run has just left the history.
-                ended.complete(completed);
-            } else {
-                onFailure(failure);
-            }
-        });
     }
 
     private void onFailure(Throwable failure) {

@@ -40,17 +40,6 @@ public final class BlockingDeadLetters<T> {
         return Caller.await(letters.discard(queue, messageIds));
     }
 
-    /**
-     * Removes messages by their ids, whether they are dead letters or not.
-     *
-     * @deprecated It also removes a message that was redriven meanwhile. Use {@link #discard}, or
-     *     {@link BlockingQueues#remove} for messages in any state.
-     */
-    @Deprecated
-    public Settlement remove(String queue, Collection<Long> messageIds) {
-        return Caller.await(letters.remove(queue, messageIds));
-    }
-
     public long purge(String queue) {
         return Caller.await(letters.purge(queue));
     }

@@ -104,23 +104,11 @@ public final class DeadLetters<T> {
 
     /**
      * Removes dead letters by their ids. A message that is not a dead letter, for example because it was redriven
-     * meanwhile, stays, and the result lists it with MESSAGE_NOT_FOUND. A server of version 1.1 or earlier removes nothing, and
-     * fails with INVALID_ARGUMENT.
+     * meanwhile, stays, and the result lists it with MESSAGE_NOT_FOUND.
      */
     public CompletionStage<Settlement> discard(String queue, Collection<Long> messageIds) {
         return caller.call(
                 REMOVE, queueArguments(queue).texts("dead_ids", idTexts(messageIds)), QueueResponseDecoder.SETTLEMENT);
-    }
-
-    /**
-     * Removes messages by their ids, whether they are dead letters or not.
-     *
-     * @deprecated It also removes a message that was redriven meanwhile. Use {@link #discard}, or {@link Queues#remove}
-     *     for messages in any state.
-     */
-    @Deprecated
-    public CompletionStage<Settlement> remove(String queue, Collection<Long> messageIds) {
-        return caller.call(REMOVE, queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Removes all dead letters of a queue; returns how many. */

@@ -14,7 +14,6 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.PostponeException;
 import io.synap.client.work.Settling;
 import io.synap.client.work.WorkerListener;
-import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -276,25 +275,11 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         // This must happen first: the server may deliver the messages again at once, and then they must count as
         // new.
         inFlightTracker.removeAll(failure.items);
-        CompletionStage<Settlement> reply = call(failure.command, failure.more, receipts)
-                .exceptionallyCompose(refusal -> nackIfPostponingIsRefused(failure.more, receipts, refusal));
-        return reply.whenComplete((settlement, refusal) -> {
+        return call(failure.command, failure.more, receipts).whenComplete((settlement, refusal) -> {
             if (refusal != null) {
                 failure.items.forEach(each -> policy.listener.notSettled(each.delivery, Caller.cause(refusal)));
             }
         });
-    }
-
-    /** A server below feature level 9 cannot postpone. The delay then uses an attempt, as the end of the lease would. */
-    private CompletionStage<Settlement> nackIfPostponingIsRefused(
-            Arguments sent, List<String> receipts, Throwable refusal) {
-        if (!sent.get("release").isNull()
-                && !sent.get("delay_ms").isNull()
-                && refusal instanceof SynapClientException error
-                && (error.is(ErrorCode.INVALID_ARGUMENT) || error.is(ErrorCode.FEATURE_NOT_READY))) {
-            return call(NACK, sent.without("release").text("error", "cannot postpone: " + error.detail()), receipts);
-        }
-        return CompletableFuture.failedStage(refusal);
     }
 
     /** Releases messages that no handler has processed. */

@@ -12,8 +12,6 @@ import java.util.OptionalLong;
 /**
  * The settings of a queue. Settings that are not set keep their values, or have the server's defaults in a new queue.
  * Immutable: methods with an argument return a changed copy, methods without an argument return the value.
- *
- * <p>A server of version 1.1 or earlier ignores {@link #inFlightMax(int)} and the rate; its statistics then lack them.
  */
 public final class QueueSettings {
     private static final int DELIVERIES_UPPER_BOUND = 0xffff;

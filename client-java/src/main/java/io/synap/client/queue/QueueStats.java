@@ -18,8 +18,7 @@ import java.util.Optional;
  * @param consumers the number of consumers with messages in flight
  * @param oldestReadyAge the longest time for which a message has been ready
  * @param readyByPriority ten numbers, for the priorities 0 to 9
- * @param workersConnected the subscriptions, and the other consumers that wait in a receive or hold a lease; 0 from a
- *     server of version 1.1 or earlier
+ * @param workersConnected the subscriptions, and the other consumers that wait in a receive or hold a lease
  * @param workers the first 100 of them
  */
 public record QueueStats(
@@ -41,39 +40,6 @@ public record QueueStats(
     public QueueStats {
         readyByPriority = List.copyOf(readyByPriority);
         workers = List.copyOf(workers);
-    }
-
-    /** Creates statistics without workers. */
-    public QueueStats(
-            long depth,
-            long ready,
-            long delayed,
-            long waiting,
-            long inFlight,
-            long deadLetters,
-            long bytes,
-            int consumers,
-            Duration oldestReadyAge,
-            List<Long> readyByPriority,
-            Counts counts,
-            RedriveState redrive,
-            QueueSettings settings) {
-        this(
-                depth,
-                ready,
-                delayed,
-                waiting,
-                inFlight,
-                deadLetters,
-                bytes,
-                consumers,
-                oldestReadyAge,
-                readyByPriority,
-                counts,
-                redrive,
-                settings,
-                0,
-                List.of());
     }
 
     /**
@@ -150,12 +116,10 @@ public record QueueStats(
                 Counts.of(stats),
                 RedriveState.of(stats.get("redrive")),
                 QueueSettings.of(stats.get("settings")),
-                (int) stats.get("workers_connected").integerIfAny().orElse(0),
-                stats.get("workers").isNull()
-                        ? List.of()
-                        : stats.get("workers").elements().stream()
-                                .map(ConnectedWorker::of)
-                                .toList());
+                (int) number(stats, "workers_connected"),
+                stats.get("workers").elements().stream()
+                        .map(ConnectedWorker::of)
+                        .toList());
     }
 
     private static long number(Value stats, String name) {

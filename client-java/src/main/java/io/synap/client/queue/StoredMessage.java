@@ -34,35 +34,6 @@ public record StoredMessage(
         Optional<Death> death,
         Optional<Instant> dueAt) {
 
-    /** Creates a message without a delay. */
-    public StoredMessage(
-            long messageId,
-            State state,
-            int priority,
-            long payloadBytes,
-            int deliveryCount,
-            long deliveriesTotal,
-            Instant publishedAt,
-            Optional<Instant> expiresAt,
-            Optional<String> orderingKey,
-            Map<String, String> headers,
-            Optional<String> lastError,
-            Optional<Death> death) {
-        this(
-                messageId,
-                state,
-                priority,
-                payloadBytes,
-                deliveryCount,
-                deliveriesTotal,
-                publishedAt,
-                expiresAt,
-                orderingKey,
-                headers,
-                lastError,
-                death,
-                Optional.empty());
-    }
     /** The state of a message in its queue. */
     public enum State {
         READY,

@@ -61,7 +61,7 @@ final class ClientRoomCommands {
     static final Command TOPIC_DELETE = Command.once("topic.delete");
     static final Command TOPIC_LIST = Command.repeatable("topic.list");
     static final Command TOPIC_STATS = Command.repeatable("topic.stats");
-    static final Command TOPIC_PUBLISH = Command.inSessionIfSupported("topic.publish");
+    static final Command TOPIC_PUBLISH = Command.inSession("topic.publish");
 
     static final Call.Decoder<Void> DONE = new Call.Decoder<>() {
         @Override

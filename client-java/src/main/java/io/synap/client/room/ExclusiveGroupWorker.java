@@ -163,18 +163,12 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             committer.suspend();
             awaitCommits(currentMembership);
             Map<Integer, Long> committed = offsetsByPartition(fetchCommittedOffsets());
-            // A server that sends no member epoch moves partitions without waiting for their release. So if a
-            // generation was skipped, another member may have owned any partition in between.
-            boolean missedGeneration = memberAssignment.epoch().isEmpty()
-                    && appliedGeneration != 0
-                    && memberAssignment.generation() != appliedGeneration + 1;
-            // A partition is stale if a generation was missed or its offset was reset on the server. Its local progress
-            // is then discarded instead of committed. The set is computed once, because a late commit response could
-            // change the result.
+            // A partition is stale if its offset was reset on the server. Its local progress is then discarded instead
+            // of committed. The set is computed once, because a late commit response could change the result.
             Set<Integer> stale = new HashSet<>(memberAssignment.revoked());
             stale.addAll(committer.partitionsWithUncommittedStart());
             allProcessors().forEach(processor -> stale.add(processor.partition()));
-            stale.removeIf(partition -> !missedGeneration && !committer.isReset(partition, committed.get(partition)));
+            stale.removeIf(partition -> !committer.isReset(partition, committed.get(partition)));
             stopProcessors(processor -> stale.contains(processor.partition()), /* discards= */ true);
             allProcessors().stream()
                     .filter(processor -> stale.contains(processor.partition()))

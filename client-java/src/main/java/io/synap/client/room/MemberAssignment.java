@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 /**
  * A consumer group member's assignment, with the details for cooperative rebalancing. Immutable.
  *
- * @param epoch distinguishes this member from later ones of the same name; empty if the server does not support
- *     cooperative rebalancing, and reassigns partitions without waiting for their release
+ * @param epoch distinguishes this member from later ones of the same name; empty for a member that has joined
+ *     without cooperative rebalancing
  * @param revoked the partitions that this member must release before the server assigns them to another member
  */
 record MemberAssignment(Assignment assignment, OptionalLong epoch, List<Integer> revoked) {

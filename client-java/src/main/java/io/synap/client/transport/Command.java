@@ -19,25 +19,18 @@ public final class Command {
     private final Retry retry;
     private final boolean ordered;
     private final boolean fenced;
-    private final boolean sessionOptional;
     private final boolean ownWaitLimit;
 
     private Command(String name, Retry retry, boolean ordered) {
-        this(name, retry, ordered, /* fenced= */ false, /* sessionOptional= */ false);
+        this(name, retry, ordered, /* fenced= */ false, /* ownWaitLimit= */ false);
     }
 
-    private Command(String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional) {
-        this(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ false);
-    }
-
-    private Command(
-            String name, Retry retry, boolean ordered, boolean fenced, boolean sessionOptional, boolean ownWaitLimit) {
+    private Command(String name, Retry retry, boolean ordered, boolean fenced, boolean ownWaitLimit) {
         this.name = name;
         this.encoded = Frames.command(name);
         this.retry = retry;
         this.ordered = ordered;
         this.fenced = fenced;
-        this.sessionOptional = sessionOptional;
         this.ownWaitLimit = ownWaitLimit;
     }
 
@@ -48,7 +41,7 @@ public final class Command {
 
     /** Creates a write that is idempotent as long as no later write executes between its attempts. */
     public static Command idempotent(String name) {
-        return new Command(name, Retry.FREELY, /* ordered= */ true, /* fenced= */ true, /* sessionOptional= */ false);
+        return new Command(name, Retry.FREELY, /* ordered= */ true, /* fenced= */ true, /* ownWaitLimit= */ false);
     }
 
     /**
@@ -56,18 +49,12 @@ public final class Command {
      * even after later writes.
      */
     public static Command renewal(String name) {
-        return new Command(name, Retry.FREELY, /* ordered= */ false, /* fenced= */ true, /* sessionOptional= */ false);
+        return new Command(name, Retry.FREELY, /* ordered= */ false, /* fenced= */ true, /* ownWaitLimit= */ false);
     }
 
     /** A command that changes data and that the server executes once within a session. */
     public static Command inSession(String name) {
         return new Command(name, Retry.IN_SESSION, /* ordered= */ true);
-    }
-
-    /** Like {@link #inSession}, but like {@link #once} on an earlier server that refuses the sequence number. */
-    public static Command inSessionIfSupported(String name) {
-        return new Command(
-                name, Retry.IN_SESSION, /* ordered= */ true, /* fenced= */ false, /* sessionOptional= */ true);
     }
 
     /** A command that changes data and is never retried. */
@@ -77,7 +64,7 @@ public final class Command {
 
     /** Returns a copy whose long polls the transport does not limit, because their sender does. */
     public Command withOwnWaitLimit() {
-        return new Command(name, retry, ordered, fenced, sessionOptional, /* ownWaitLimit= */ true);
+        return new Command(name, retry, ordered, fenced, /* ownWaitLimit= */ true);
     }
 
     boolean hasOwnWaitLimit() {
@@ -104,11 +91,6 @@ public final class Command {
      */
     public boolean isFenced() {
         return fenced;
-    }
-
-    /** Whether the command is sent again without its sequence number after NOT_SUPPORTED. */
-    public boolean isSessionOptional() {
-        return sessionOptional;
     }
 
     /** The encoded name. The array must not be modified. */

@@ -399,8 +399,6 @@ final class ClientCallSender implements Runnable {
     void retry(OutboundClientCall clientCall, SynapClientException reason) {
         if (reason.kind() == ErrorCode.Kind.UNAVAILABLE) {
             sendQueue.pause(withJitter(clientCall.backOff(reason)));
-        } else if (clientCall.isSequenceRefused(reason)) {
-            clientCall.dropSequence();
         } else {
             clientCall.isRetry = true;
         }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** The in-flight calls of one connection, in a ring indexed by request ID. Thread-safe. */
 final class InFlightClientCalls {
     /**
-     * The maximum number of concurrent long polls. It stays below 64, because an older server (one without
-     * {@code connection.cancel}) stops reading from a connection with that many, and then does not even answer pings.
+     * The maximum number of concurrent long polls, besides the 960 waits for jobs. The server stops reading from a
+     * connection with more than 1,024, and then does not even answer pings.
      */
     static final int LONG_POLLS_MAX = 48;
 

@@ -5,7 +5,6 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
-import io.synap.protocol.error.ErrorCode;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +69,6 @@ final class OutboundClientCall {
     SynapClientException lastRefusal;
 
     private int refusals;
-    private boolean isSequenceDropped;
 
     OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection pinnedConnection) {
         this.call = call;
@@ -85,27 +83,11 @@ final class OutboundClientCall {
     }
 
     Command.Retry retryPolicy() {
-        return isSequenceDropped ? Command.Retry.NEVER : call.command().retry();
+        return call.command().retry();
     }
 
     boolean needsSequence() {
         return retryPolicy() == Command.Retry.IN_SESSION;
-    }
-
-    /** Whether the error comes from an earlier server, which accepts this command only without a number. */
-    boolean isSequenceRefused(SynapClientException reason) {
-        return needsSequence()
-                && reason.is(ErrorCode.NOT_SUPPORTED)
-                && call.command().isSessionOptional();
-    }
-
-    /** Turns a refused call into one that has no sequence number, and was never sent. */
-    void dropSequence() {
-        releaseSequence();
-        isSequenceDropped = true;
-        session = null;
-        sequence = 0;
-        id = 0;
     }
 
     /** Releases the sequence number when the call will no longer be retried. Must be called only once. */

@@ -189,8 +189,6 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         } else if (clientCall != null && reason.is(ErrorCode.SHARD_MOVING) && clientCall.pinnedConnection == null) {
             // The commands of subscriptions are pinned, and have their own retries.
             owner.repeat(clientCall, reason);
-        } else if (clientCall != null && !clientCall.isRetry && clientCall.isSequenceRefused(reason)) {
-            owner.repeat(clientCall, reason);
         } else if (clientCall != null) {
             owner.answered(clientCall);
             clientCall.call.failed(isIndeterminate(clientCall, reason) ? indeterminateError(reason) : reason);
@@ -204,7 +202,6 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         return clientCall.isRetry
                 && clientCall.call.command().isOrdered()
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
-                        || clientCall.isSequenceRefused(reason)
                         || reason.is(ErrorCode.NO_PERMISSION)
                         || reason.is(ErrorCode.HOOK_REFUSED)
                         || reason.is(ErrorCode.UNAUTHENTICATED));

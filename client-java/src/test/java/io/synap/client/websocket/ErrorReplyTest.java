@@ -19,9 +19,7 @@ import io.synap.client.wire.WireValue;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,8 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests which error replies the client reports to its caller, and which it answers with a retry. */
 @Timeout(60)
 final class ErrorReplyTest {
-    private static final Map<String, Command> COMMANDS = Map.of(
-            "read", READ, "write", WRITE, "once", ONCE, "optional", Command.inSessionIfSupported("queue.receive"));
+    private static final Map<String, Command> COMMANDS = Map.of("read", READ, "write", WRITE, "once", ONCE);
 
     private static final Script HEALTHY = wire -> wire.performHandshake().answerAll();
     private static final Script LOSES_THE_REPLY =
@@ -75,32 +72,13 @@ final class ErrorReplyTest {
     @CsvSource({
         "write, WRONG_TYPE, WRONG_TYPE",
         "read, OVERLOADED, OVERLOADED",
-        "optional, NOT_SUPPORTED, CONNECTION_LOST",
+        "write, OVERLOADED, CONNECTION_LOST",
     })
     void errorOfARetryIsIndeterminateOnlyIfItHidesTheOutcomeOfAWrite(String command, String code, String reported)
             throws Exception {
         try (ScriptedServer server = new ScriptedServer(LOSES_THE_REPLY, failing(code));
                 WebSocketTransport client = TransportFixtures.of(server)) {
             assertThat(failure(call(client, named(command))).code()).isEqualTo(reported);
-        }
-    }
-
-    @Test
-    void callWhoseSequenceNumberIsRefusedIsSentAgainWithoutOne() throws Exception {
-        BlockingQueue<Long> numbers = new LinkedBlockingQueue<>(2);
-        Script earlierServer = wire -> {
-            CapturedRequest first = wire.performHandshake().next();
-            numbers.add(first.number());
-            wire.fail(first.id(), "NOT_SUPPORTED");
-            CapturedRequest second = wire.next();
-            numbers.add(second.number());
-            wire.answer(second.id());
-            wire.ignoreAll();
-        };
-        try (ScriptedServer server = new ScriptedServer(earlierServer);
-                WebSocketTransport client = TransportFixtures.of(server)) {
-            assertThat(result(call(client, named("optional")))).isEqualTo("done");
-            assertThat(numbers).containsExactly(1L, 0L);
         }
     }
 

@@ -37,20 +37,6 @@ final class OutboundClientCallTest {
     }
 
     @Test
-    void onlyAnOptionalSequenceNumberIsDroppedAndThenTheCallIsNeverRetried() {
-        SynapClientException unsupported = SynapClientException.ofServer("NOT_SUPPORTED", "not in a session");
-        OutboundClientCall optional = numbered(Command.inSessionIfSupported("queue.receive"));
-        assertThat(outbound(WRITE).isSequenceRefused(unsupported)).isFalse();
-        assertThat(optional.isSequenceRefused(unsupported)).isTrue();
-
-        optional.dropSequence();
-
-        assertThat(optional.isSequenceRefused(unsupported)).isFalse();
-        assertThat(optional.retryPolicy()).isEqualTo(Command.Retry.NEVER);
-        assertThat(session.lowWaterMark()).isEqualTo(2);
-    }
-
-    @Test
     void longPollWaitsOnlyItsRemainingTimeAfterARefusal() {
         OutboundClientCall poll = longPoll(MINUTES.toMillis(60));
         poll.firstSentNanos = System.nanoTime() - MINUTES.toNanos(10);
