@@ -5,11 +5,13 @@ import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,6 +28,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
     private static final int LOOPS_MAX = 16;
     private static final long PRESENCE_SWEEP_MILLIS = 250;
 
+    private final DataNode node;
     private final ScheduledThreadPoolExecutor helper;
     private final List<EmbeddedEventLoop> loops = new ArrayList<>();
     private final Set<EmbeddedTransport> transports = ConcurrentHashMap.newKeySet();
@@ -47,6 +50,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
             Supplier<CommandMetricsRecorder> metrics,
             int subscriptionsMax,
             int loopCount) {
+        node = services.node();
         helper = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Helper(task);
             thread.setDaemon(true);
@@ -73,9 +77,26 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         }
     }
 
-    /** Creates the transport of a client. It ends with the client or with the server. */
+    /** Creates the transport of a client. It ends with the client, with the server, or with a storage failure. */
     public Transport newTransport() {
-        return open(ClientIdentity.OPEN, /* forwardedShards= */ 0);
+        EmbeddedTransport transport = open(ClientIdentity.OPEN, /* forwardedShards= */ 0);
+        Throwable failure = node.failure();
+        if (failure != null) {
+            transport.close(storageFailedError(failure));
+        }
+        return transport;
+    }
+
+    /**
+     * Ends all calls and subscriptions with STORAGE_FAILED, because a failed log releases no further reply. It returns
+     * at once, so the caller may hold the lock of a shard.
+     */
+    public void onStorageFailure(Throwable failure) {
+        try {
+            helper.execute(() -> closeTransports(storageFailedError(failure)));
+        } catch (RejectedExecutionException terminated) {
+            // The endpoint is closed, and so are its transports.
+        }
     }
 
     /**
@@ -103,6 +124,15 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         return SynapClientException.ofServer(ErrorCode.SHUTTING_DOWN.name(), ErrorCode.SHUTTING_DOWN.message());
     }
 
+    private static SynapClientException storageFailedError(Throwable failure) {
+        return SynapClientException.ofServer(
+                ErrorCode.STORAGE_FAILED.name(), "the server's storage has failed: " + failure.getMessage());
+    }
+
+    private void closeTransports(SynapClientException reason) {
+        List.copyOf(transports).forEach(transport -> transport.close(reason));
+    }
+
     void unregister(EmbeddedTransport transport) {
         transports.remove(transport);
     }
@@ -125,7 +155,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        List.copyOf(transports).forEach(transport -> transport.close(shuttingDownError()));
+        closeTransports(shuttingDownError());
         loops.forEach(EmbeddedEventLoop::close);
         helper.shutdownNow();
     }

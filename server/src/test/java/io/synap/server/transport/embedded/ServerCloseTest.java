@@ -70,8 +70,9 @@ final class ServerCloseTest {
     void closeIsSafeFromConcurrentThreadsAndCompletionCallbacks() throws Exception {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
-            CompletableFuture<Void> closed =
-                    client.kv().set("k", "v").thenRun(server::close).toCompletableFuture();
+            // The write fails if another thread closes the server before its fsync.
+            CompletableFuture<Boolean> closed =
+                    client.kv().set("k", "v").handle((_, _) -> server.close()).toCompletableFuture();
             List<CompletableFuture<Boolean>> others = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
                 others.add(CompletableFuture.supplyAsync(
