@@ -28,6 +28,29 @@ export interface MonitorStats {
 const BATCH_RECORDS_MAX = 1000;
 const BATCH_BYTES_MAX = 512 << 10;
 
+interface NodeProcess {
+  versions?: { node?: string };
+  on(event: 'beforeExit', listener: () => void): unknown;
+}
+
+/** The batches that are flushed when the process has no other work left. */
+const unsent = new Set<Batches>();
+let watchesExit = false;
+
+/** Each record gets one such attempt, so a server that is down does not keep the process alive. */
+function flushBeforeExit(batches: Batches): void {
+  unsent.add(batches);
+  if (watchesExit) return;
+  watchesExit = true;
+  // Serverless runtimes have no exit of their own. They flush through `waitUntil`.
+  const { process } = globalThis as { process?: NodeProcess };
+  if (!process?.versions?.node) return;
+  process.on('beforeExit', () => {
+    for (const each of unsent) void each.flush();
+    unsent.clear();
+  });
+}
+
 /** Sends records in the background, one batch at a time. */
 export class Batches {
   readonly #settings: Settings;
@@ -69,6 +92,7 @@ export class Batches {
     }
     this.#lines.push(line);
     this.#bytes += line.length;
+    flushBeforeExit(this);
     const isFull = this.#lines.length >= BATCH_RECORDS_MAX || this.#bytes >= BATCH_BYTES_MAX;
     if (isFull && this.#failures === 0 && !this.#sending) void this.flush();
     else this.#schedule();
@@ -134,6 +158,7 @@ export class Batches {
   #remove(count: number): number {
     for (const line of this.#lines.splice(0, count)) this.#bytes -= line.length;
     this.#removed += count;
+    if (this.#lines.length === 0) unsent.delete(this);
     return count;
   }
 }

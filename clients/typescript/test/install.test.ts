@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, inject, onTestFinished, test } from 'vitest';
+import { serve } from './receiver.js';
 
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url));
 
-const PROGRAM = `
+const programOf = (monitorUrl: string) => `
 import { Synap } from 'synap-client';
 import { RequestMonitor } from 'synap-client/middleware';
 async function main() {
-  // A record that waits does not keep the process alive.
-  const monitor = new RequestMonitor({ url: '${inject('url')}', project: 'installed', flushMs: 3_600_000 });
+  const monitor = new RequestMonitor({ url: '${monitorUrl}', project: 'installed', flushMs: 3_600_000 });
   await monitor.fetch(() => new Response(null))(new Request('http://shop/'));
   const synap = new Synap({ url: '${inject('url')}', token: '${inject('key')}' });
   await synap.queues.create('installed');
@@ -66,7 +66,13 @@ test('a fresh clone installs and packs for ESM and CommonJS', { timeout: 400_000
 
   await run(linked, 'npm', 'install', '../clone');
   await run(packed, 'npm', 'install', `./${(await run(packed, 'npm', 'pack', '../clone')).split('\n').at(-1)}`);
-  const sources = { 'main.mts': PROGRAM, 'main.cts': PROGRAM, 'hook.mts': HOOK, 'hook.cts': HOOK };
+  let batches = 0;
+  const monitorUrl = await serve((_, response) => {
+    batches++;
+    response.writeHead(503, { 'content-type': 'application/json' }).end('{"code":"NO_LEADER","retry_is_safe":true}');
+  });
+  const program = programOf(monitorUrl);
+  const sources = { 'main.mts': program, 'main.cts': program, 'hook.mts': HOOK, 'hook.cts': HOOK };
   for (const [file, text] of Object.entries(sources)) await writeFile(join(packed, file), text);
   await tsc('--module', 'node16', ...Object.keys(sources));
   await tsc('--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit', ...Object.keys(sources));
@@ -76,6 +82,8 @@ test('a fresh clone installs and packs for ESM and CommonJS', { timeout: 400_000
   expect(await readdir(join(packed, 'node_modules'))).not.toContain('react');
   expect(await node(linked, 'main.mjs')).toBe('yes');
   expect([await node(packed, 'main.mjs'), await node(packed, COMMON_JS, 'main.cjs')]).toEqual(['yes', 'yes']);
+  // An open monitor sends its records before the exit. It makes one attempt, and does not keep the process alive.
+  expect(batches).toBe(3);
   await symlink(join(PACKAGE, 'node_modules/react'), join(packed, 'node_modules/react'));
   expect([await node(packed, 'hook.mjs'), await node(packed, COMMON_JS, 'hook.cjs')]).toEqual(['function', 'function']);
   const same =

@@ -95,7 +95,7 @@ public final class ClientOptions {
         return this;
     }
 
-    /** The timeout of {@link SynapClient#close} for completing earlier calls. Default: 5 seconds. */
+    /** How long {@link SynapClient#close} or the JVM's exit waits for the calls in flight. Default: 5 seconds. */
     public ClientOptions closeMax(Duration max) {
         closeMax = requireNonNegative("closeMax", max);
         return this;

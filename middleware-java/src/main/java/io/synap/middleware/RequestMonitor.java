@@ -17,7 +17,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the records of an application's requests in the background. Thread-safe. Only its {@link Builder} throws. */
+/**
+ * Sends the records of an application's requests in the background, and the remaining ones when the JVM exits.
+ * Thread-safe. Only its {@link Builder} throws.
+ */
 public final class RequestMonitor implements AutoCloseable {
     private static final int BODY_BYTES_LIMIT = 1 << 20;
 

@@ -22,7 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
 
-/** Sends records from a daemon thread, one batch at a time. Thread-safe. */
+/** Sends records from a daemon thread, one batch at a time, and flushes when the JVM exits. Thread-safe. */
 final class RequestRecordSender {
     private static final int BATCH_RECORDS_MAX = 1000;
     private static final int BATCH_BYTES_MAX = 512 << 10;
@@ -45,6 +45,9 @@ final class RequestRecordSender {
     private final Consumer<Exception> onError;
     private final HttpClient http;
     private final Thread thread = new Thread(this::run, "synap-requests");
+
+    /** It leaves the sender open, because the application's hook may still be completing requests. */
+    private final Thread shutdownHook = new Thread(this::flush, "synap-requests-exit");
 
     /** Whether a failure was reported since the last fully accepted batch. Further failures are not reported. */
     private final AtomicBoolean reported = new AtomicBoolean();
@@ -86,6 +89,7 @@ final class RequestRecordSender {
     }
 
     void start() {
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         thread.setDaemon(true);
         thread.start();
     }
@@ -165,6 +169,11 @@ final class RequestRecordSender {
             synchronized (this) {
                 dropped += remove(lines.size());
             }
+        }
+        try {
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        } catch (IllegalStateException exiting) {
+            // The hook has started, and finds no records left.
         }
         // HttpClient can be closed from Java 21 on. Before that, its threads end when it is collected.
         if ((Object) http instanceof AutoCloseable client) {

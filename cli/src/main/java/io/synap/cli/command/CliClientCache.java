@@ -43,6 +43,8 @@ public final class CliClientCache implements AutoCloseable {
             ServerAddress.firstListening(endpoints);
             validateTlsFiles(files);
             ClientLogPrinter.install();
+            // Ctrl-C ends a command at once, also while a slow call is in flight.
+            System.setProperty("synap.client.daemon", "true");
             ClientOptions options = new ClientOptions();
             endpoints.forEach(options::endpoint);
             files.authorities().ifPresent(options::certificateAuthority);

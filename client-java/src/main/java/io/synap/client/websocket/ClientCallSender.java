@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -497,20 +498,30 @@ final class ClientCallSender implements Runnable {
         isClosing = true;
     }
 
-    /**
-     * Waits for the accepted calls, except long polls. It polls, because closing is rare and signalling would slow down
-     * every response.
-     */
+    /** Waits for the accepted calls, except long polls. */
     void awaitCalls(Duration timeout) {
+        awaitWhileBusy(timeout, InFlightClientCalls::isBusy, ClientSendQueue::isBusy);
+    }
+
+    /** Like {@link #awaitCalls}, for a client that stays open. It does not wait for later calls. */
+    void awaitEarlierCalls(Duration timeout) {
+        long order = sendQueue.nextOrder();
+        awaitWhileBusy(timeout, inFlight -> inFlight.hasCallBefore(order), queue -> queue.hasCallBefore(order));
+    }
+
+    /** It polls, because these waits are rare and signalling would slow down every response. */
+    private void awaitWhileBusy(
+            Duration timeout, Predicate<InFlightClientCalls> isInFlight, Predicate<ClientSendQueue> isQueued) {
         long end = System.nanoTime() + timeout.toNanos();
-        while (hasOutstandingCalls()
+        while (hasOutstandingCalls(isInFlight, isQueued)
                 && end - System.nanoTime() > 0
                 && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(this, DRAIN_POLL_NANOS);
         }
     }
 
-    private boolean hasOutstandingCalls() {
+    private boolean hasOutstandingCalls(
+            Predicate<InFlightClientCalls> isInFlight, Predicate<ClientSendQueue> isQueued) {
         if (!wireLock.tryLock()) {
             // The lock holder may have calls that are neither queued nor in flight yet.
             return true;
@@ -518,7 +529,8 @@ final class ClientCallSender implements Runnable {
         try {
             WebSocketClientConnection current = connection;
             // The queue is checked last, because processing a response can enqueue an undo call.
-            return (current != null && (current.inFlight.isBusy() || current.isDispatching())) || sendQueue.isBusy();
+            return (current != null && (isInFlight.test(current.inFlight) || current.isDispatching()))
+                    || isQueued.test(sendQueue);
         } finally {
             wireLock.unlock();
         }

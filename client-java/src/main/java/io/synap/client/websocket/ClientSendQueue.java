@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -407,6 +408,28 @@ final class ClientSendQueue {
         lock.lock();
         try {
             return queuedCalls > parkedLongPolls.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The submission index of the next call. */
+    long nextOrder() {
+        lock.lock();
+        try {
+            return nextOrder;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether a call with a lower submission index is queued, other than a long poll. */
+    boolean hasCallBefore(long order) {
+        lock.lock();
+        try {
+            return Stream.of(retries, awaitingSequence, waiting)
+                    .flatMap(ArrayDeque::stream)
+                    .anyMatch(each -> each.isPromptAndBefore(order));
         } finally {
             lock.unlock();
         }

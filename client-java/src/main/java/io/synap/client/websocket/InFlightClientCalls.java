@@ -123,6 +123,11 @@ final class InFlightClientCalls {
                 || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
     }
 
+    /** Whether a call with a lower submission index is in flight, other than a long poll. */
+    synchronized boolean hasCallBefore(long order) {
+        return Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.isPromptAndBefore(order));
+    }
+
     int freeSlots() {
         return ring.length - count;
     }

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Keeps the JVM alive while a worker or a listener is open. Thread-safe. The client's other threads are daemons, so one
- * non-daemon thread waits for as long as there are holds. The system property {@code synap.client.daemon=true} turns
- * this off.
+ * Keeps the JVM alive while a worker or a listener is open, and delays its exit for the calls in flight. Thread-safe.
+ * The client's other threads are daemons, so one non-daemon thread waits for as long as there are holds. The system
+ * property {@code synap.client.daemon=true} turns this off.
  */
 final class JvmKeepAlive {
     private static final boolean IS_DISABLED = Boolean.getBoolean("synap.client.daemon");
@@ -30,6 +30,25 @@ final class JvmKeepAlive {
     static synchronized void releaseAll(Object owner) {
         OWNERS.values().removeIf(owner::equals);
         JvmKeepAlive.class.notifyAll();
+    }
+
+    /** Registers a shutdown hook. */
+    static void delayExit(Thread hook) {
+        try {
+            if (!IS_DISABLED) {
+                Runtime.getRuntime().addShutdownHook(hook);
+            }
+        } catch (IllegalStateException exiting) {
+            // A shutdown hook has created the client, and the JVM waits for that hook.
+        }
+    }
+
+    static void removeExitDelay(Thread hook) {
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException exiting) {
+            // The hook has started, and ends with the client's calls.
+        }
     }
 
     private static synchronized void add(Object owner, CompletionStage<?> until) {

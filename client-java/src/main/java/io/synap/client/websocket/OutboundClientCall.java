@@ -90,6 +90,11 @@ final class OutboundClientCall {
         return retryPolicy() == Command.Retry.IN_SESSION;
     }
 
+    /** Whether it is no long poll, and was submitted before the call with this index. */
+    boolean isPromptAndBefore(long laterOrder) {
+        return order < laterOrder && !call.mayWait();
+    }
+
     /** Releases the sequence number when the call will no longer be retried. Must be called only once. */
     void releaseSequence() {
         if (session != null) {

@@ -47,6 +47,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private final ClientTransportThread senderThread;
     private final ClientTransportThread timerThread = new ClientTransportThread(this::runTimer, "synap-client-timer");
 
+    /** Waits for the calls in flight. It leaves the client open, because the application's hooks may still use it. */
+    private final Thread shutdownHook;
+
     /** Why there is no connection. Written by the reader thread. */
     private volatile @Nullable SynapClientException connectionOutage;
 
@@ -94,6 +97,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
                 tokenRenewal::authorizeHandshake);
         this.subscriptionRegistry = new ClientSubscriptionRegistry(callSender, subscribeTimeout.toNanos());
         this.senderThread = new ClientTransportThread(callSender, "synap-client-sender");
+        this.shutdownHook = new Thread(() -> callSender.awaitEarlierCalls(options.closeMax()), "synap-client-exit");
+        JvmKeepAlive.delayExit(shutdownHook);
         readerThread.start();
         senderThread.start();
         timerThread.start();
@@ -366,5 +371,6 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         senderThread.awaitEnd(JOIN_MILLIS_MAX);
         timerThread.awaitEnd(JOIN_MILLIS_MAX);
         JvmKeepAlive.releaseAll(this);
+        JvmKeepAlive.removeExitDelay(shutdownHook);
     }
 }

@@ -2,6 +2,7 @@ package io.synap.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.live.Live;
 import io.synap.client.room.From;
@@ -10,6 +11,9 @@ import io.synap.client.room.SharedGroupSettings;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests what keeps a program alive after its main method has returned. Each case runs {@link Program} in a JVM. */
+/** Tests what keeps a program alive after its main method has returned. Each case runs a program in a JVM. */
 @Tag("ci")
 final class JvmExitTest {
     private static TestServer server;
@@ -55,28 +59,57 @@ final class JvmExitTest {
     })
     void openConsumerKeepsTheJvmAliveUntilItOrItsClientIsClosed(String kind, boolean daemon, boolean staysAlive)
             throws Exception {
-        Process program = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-Dsynap.client.daemon=" + daemon,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Program.class.getName(),
-                        "127.0.0.1:" + server.httpPort(),
-                        kind,
-                        Boolean.toString(staysAlive))
-                .redirectErrorStream(true)
-                .start();
+        String output = run(Program.class, daemon, kind, Boolean.toString(staysAlive));
+        assertThat(output.contains("handled")).as(output).isEqualTo(staysAlive);
+    }
+
+    @Test
+    void writesThatAProgramDoesNotAwaitAreSentBeforeItExits() throws Exception {
+        var _ = run(UnawaitedWrites.class, /* daemon= */ false);
+
+        try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
+            assertThat(client.kv().blocking().get("unawaited")).contains("1000");
+        }
+    }
+
+    /** Runs a program with the server's address as its first argument, and returns its output. */
+    private static String run(Class<?> main, boolean daemon, String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Dsynap.client.daemon=" + daemon,
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName(),
+                "127.0.0.1:" + server.httpPort()));
+        command.addAll(List.of(arguments));
+        Process program = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
             assertThat(program.waitFor(1, TimeUnit.MINUTES))
                     .as("the program exits")
                     .isTrue();
             String output = program.inputReader().readAllAsString();
             assertThat(program.exitValue()).as(output).isZero();
-            assertThat(output.contains("handled")).as(output).isEqualTo(staysAlive);
+            return output;
         } finally {
             program.destroyForcibly();
+        }
+    }
+
+    /** Returns from its main method while its writes are in flight, and does not close its client. */
+    static final class UnawaitedWrites {
+        private UnawaitedWrites() {}
+
+        public static void main(String[] arguments) {
+            Duration patience = Duration.ofSeconds(50);
+            SynapClient client = SynapClient.connect(new ClientOptions()
+                    .endpoint(arguments[0])
+                    .deadline(patience)
+                    .closeMax(patience));
+            for (int i = 0; i < 1000; i++) {
+                var _ = client.kv().increment("unawaited");
+            }
         }
     }
 
