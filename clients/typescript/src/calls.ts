@@ -1,6 +1,6 @@
 import { IDEMPOTENT, NUMBERED, READS } from './commands.js';
 import { type CommandOptions, type Envelope, envelopeOf, withWait } from './envelope.js';
-import { SynapError, closedError, messageOf, report, unanswered } from './errors.js';
+import { SynapError, checkOptions, closedError, messageOf, report, unanswered } from './errors.js';
 import { randomId } from './json.js';
 import { type Answer, type Cancel, type Channel, type LinkUser, errorOf } from './link.js';
 import { backoff, onAbort, timeoutOf, waitOf } from './options.js';
@@ -157,6 +157,7 @@ export class Calls implements LinkUser {
 
   #start(command: string, args: object, options: CommandOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
+      checkOptions(command, options, 'signal timeoutMs durability replicas replicasTimeoutMs traceparent');
       const { signal } = options;
       const timeoutMs = timeoutOf(this.#link.settings, options, args);
       if (signal?.aborted) throw unanswered('ABORTED', 'the call was aborted', false, signal.reason);

@@ -69,7 +69,6 @@ export class SynapCore {
 
   /** Executes any command of the server, and returns the payload of its answer. */
   command<T = unknown>(name: string, args: object = {}, options: CommandOptions = {}): Promise<T> {
-    checkOptions(name, options, 'signal timeoutMs durability replicas replicasTimeoutMs traceparent');
     return this.#calls.run(name, args, options) as Promise<T>;
   }
 

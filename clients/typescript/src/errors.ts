@@ -105,23 +105,20 @@ export function report(error: unknown): void {
   console.error('synap-client:', error);
 }
 
-const warned = new Set<string>();
-
-/** Logs a warning, once for each of the first hundred. */
 export function warn(message: string): void {
-  if (warned.size < 100 && warned.size < warned.add(message).size) console.warn(`synap-client: ${message}`);
+  console.warn(`synap-client: ${message}`);
 }
 
 /**
- * Warns of options that the client does not read. `known` has their names with blanks between them. Without it, the
+ * Refuses options that the client does not read. `known` has their names with blanks between them. Without it, the
  * server checks the names.
  */
 export function checkOptions(what: string, options: unknown, known?: string): void {
-  if (typeof options !== 'object') return warn(`the options of ${what} must be an object, not a ${typeof options}`);
+  if (typeof options !== 'object') throw invalid(`the options of ${what} must be an object, not a ${typeof options}`);
   if (known === undefined) return;
   for (const [name, value] of Object.entries(options ?? {})) {
     if (value !== undefined && !known.split(' ').includes(name)) {
-      warn(`${what} ignores the option ${name}`);
+      throw invalid(`${what} has no option ${name}; it has ${known.replaceAll(' ', ', ')}`);
     }
   }
 }

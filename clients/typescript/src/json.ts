@@ -50,7 +50,7 @@ function rawLiteral(value: unknown): string | undefined {
   return typeof value === 'bigint' ? String(value) : value instanceof RawJson ? value.text : undefined;
 }
 
-/** As `stringifyJson`, but it throws if an object would lose its content or a `bigint` would be rounded. */
+/** As `stringifyJson`, but it throws if an object would lose its content, or a number would change. */
 export function losslessJson(value: unknown): string {
   return encodeJson(value, (each, name) => {
     const loss = lossOf(each);
@@ -64,6 +64,7 @@ function lossOf(value: unknown): string | undefined {
     const rounded = isReadAsNumber(String(value)) && BigInt(Number(value)) !== value;
     return rounded ? 'a bigint that would be read as a rounded number; set exactValues' : undefined;
   }
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : `${value}, which JSON would make null`;
   if (typeof value !== 'object' || value === null) return undefined;
   const tag = tagOf(value);
   if (/^(Object|String|Number|Boolean)$|Array$/.test(tag)) return undefined;

@@ -51,15 +51,14 @@ const DEFAULTS = {
   messageBytesMax: 4 << 20,
 };
 
-/** The options of a client as an object. Warns of those that would have no effect. */
+/** The options of a client as an object. Refuses unknown ones. */
 export function clientOptionsOf(given: SynapOptions | string | readonly string[]): SynapOptions {
   if (given instanceof URL) return { url: given.href };
   if (typeof given === 'string' || Array.isArray(given)) return { url: given };
   const options = given as SynapOptions;
   const known = `url token user password exactValues transport WebSocket ${Object.keys(DEFAULTS).join(' ')}`;
   checkOptions('the client', options, known);
-  if ('host' in Object(options) || 'port' in Object(options)) warn('the address of the server belongs in url');
-  if (!/^(websocket|http)$/.test(options.transport ?? 'http')) warn('transport must be websocket or http');
+  if (!/^(websocket|http)$/.test(options.transport ?? 'http')) throw invalid('transport must be websocket or http');
   return options;
 }
 

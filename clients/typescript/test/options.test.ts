@@ -6,15 +6,6 @@ import { client, failure, name } from './support.js';
 /** An object that plain JavaScript could pass. */
 const untyped = (options: unknown) => options as never;
 
-/** The warnings of an action, without their prefix. */
-async function warningsOf(action: () => unknown): Promise<string[]> {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-  await action();
-  const warnings = warn.mock.calls.map(([text]) => String(text).replace('synap-client: ', ''));
-  warn.mockReset();
-  return warnings;
-}
-
 test('an address alone is the url', async () => {
   for (const address of [inject('url'), [inject('url')], new URL(inject('url'))]) {
     const synap = new Synap(untyped(address));
@@ -25,20 +16,22 @@ test('an address alone is the url', async () => {
   }
 });
 
-test('options of the client that have no effect cause warnings', async () => {
-  const options = { url: `${inject('url')}?token=secret`, host: 'a', transport: 'ws', user: 'a', password: 'b' };
-  expect(await warningsOf(() => client(untyped(options)))).toEqual([
-    'the client ignores the option host',
-    'the address of the server belongs in url',
-    'transport must be websocket or http',
-    'the token replaces user and password',
-    'the query of url is ignored; set token, or user and password',
+test('credentials that have no effect cause warnings', () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  client({ url: `${inject('url')}?token=secret`, user: 'a', password: 'b' });
+  expect(warn.mock.calls).toEqual([
+    ['synap-client: the token replaces user and password'],
+    ['synap-client: the query of url is ignored; set token, or user and password'],
   ]);
-  const monitor = untyped({ url: inject('url'), project: 'p', flush: 1, capture: { rate: 1 } });
-  expect(await warningsOf(() => new RequestMonitor(monitor).close())).toEqual([
-    'the request monitor ignores the option flush',
-    'capture ignores the option rate',
-  ]);
+  warn.mockReset();
+});
+
+test('the client and the monitor refuse an unknown option', () => {
+  const monitor = (options: object) => () => new RequestMonitor({ project: 'p', ...options });
+  expect(() => client(untyped({ host: 'a' }))).toThrow('the client has no option host; it has url, token, ');
+  expect(() => client(untyped({ transport: 'ws' }))).toThrow('transport must be websocket or http');
+  expect(monitor({ flush: 1 })).toThrow('the request monitor has no option flush');
+  expect(monitor({ capture: { secretHeader: ['x-pin'] } })).toThrow('capture has no option secretHeader');
 });
 
 test('the names that the server has for conditions are applied', async () => {
@@ -48,26 +41,17 @@ test('the names that the server has for conditions are applied', async () => {
   expect((await kv.set(key, 'bob', untyped({ nx: true }))).written).toBe(false);
 });
 
-test('each kind of call warns of an option that it does not read', async () => {
+test('each kind of call refuses an unknown option, and changes nothing', async () => {
   const [synap, id] = [client(), name()];
-  await synap.queues.create(id);
-  await synap.jobs.createType(id);
-  const warnings = await warningsOf(async () => {
-    await synap.kv.set(id, 'v', untyped(60));
-    await synap.kv.get(id, untyped({ timeout: 5, unset: undefined }));
-    await synap.http('GET', '/health', untyped({ params: {} }));
-    await synap.rooms.follow(id, () => {}, untyped({ create: true, offset: 1 })).ready;
-    await synap.queues.worker(id, () => {}, untyped({ prefetch: 2, concurency: 2 })).close();
-    synap.jobs.worker(id, () => {}, untyped({ returnsResult: true, attempts: 2 }));
-  });
-  expect(warnings).toEqual([
-    'the options of a call must be an object, not a number',
-    'kv.get ignores the option timeout',
-    'http ignores the option params',
-    'stream.subscribe ignores the option offset',
-    'a worker ignores the option concurency',
-    'a worker ignores the option attempts',
-  ]);
+  const { kv, rooms, queues, jobs } = synap;
+  await expect(kv.set(id, 'v', untyped(60))).rejects.toThrow('the options of a call must be an object, not a number');
+  await expect(kv.set(id, 'v', {}, untyped({ replica: 1 }))).rejects.toThrow('kv.set has no option replica');
+  await expect(synap.command('kv.incr', { key: id }, untyped({ timeout: 5 }))).rejects.toThrow('no option timeout');
+  await expect(synap.http('GET', '/health', untyped({ params: {} }))).rejects.toThrow('http has no option params');
+  expect(() => rooms.follow(id, () => {}, untyped({ create: true, offset: 1 }))).toThrow('has no option offset');
+  expect(() => queues.worker(id, () => {}, untyped({ concurency: 2 }))).toThrow('a worker has no option concurency');
+  expect(() => jobs.worker(id, () => {}, untyped({ attempts: 2 }))).toThrow('a worker has no option attempts');
+  expect(await kv.get(id, untyped({ unset: undefined }))).toBeNull();
 });
 
 test('an unknown option that is sent to the server fails the call', async () => {

@@ -50,7 +50,7 @@ const REFUSED: unknown[] = [
 REFUSED.push([undefined], Array(1), { bytes: new Uint8Array(1) }, { bytes: Buffer.from('a') });
 
 const LOST: unknown[] = [
-  ...[10n ** 30n, new Map([['a', 1]]), new Set([1]), /a/, new Error('a')],
+  ...[NaN, Infinity, 10n ** 30n, new Map([['a', 1]]), new Set([1]), /a/, new Error('a')],
   ...[new ArrayBuffer(1), new DataView(new ArrayBuffer(1)), new Blob(['a']), Promise.resolve(1)],
 ].flatMap((each) => [each, { nested: [each] }]);
 
@@ -67,8 +67,8 @@ describe.each(Object.entries(ROUTES))('through a %s', (route, echo) => {
   });
 
   test('without exactValues, values are converted as by JSON.stringify', async () => {
-    const read = await echo(plainClient(), [new Date(0), NaN, undefined, 1e20, 1.2345678901234567e20], name());
-    expect(read).toEqual(['1970-01-01T00:00:00.000Z', null, null, 1e20, 1.2345678901234567e20]);
+    const read = await echo(plainClient(), [new Date(0), undefined, 1e20, 1.2345678901234567e20], name());
+    expect(read).toEqual(['1970-01-01T00:00:00.000Z', null, 1e20, 1.2345678901234567e20]);
     expect(await echo(plainClient(), 0.1 + 0.2, name())).toBe(0.1 + 0.2);
   });
 

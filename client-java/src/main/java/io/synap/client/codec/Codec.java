@@ -1,7 +1,6 @@
 package io.synap.client.codec;
 
 import io.synap.client.wire.Utf8Text;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Converts values to bytes and back. Implementations must be thread-safe. An exception from {@code encode} is thrown to
@@ -28,7 +27,10 @@ public interface Codec<T> {
         };
     }
 
-    /** Returns the UTF-8 string codec, which rejects unpaired surrogates with INVALID_ARGUMENT. */
+    /**
+     * Returns the UTF-8 string codec. It rejects unpaired surrogates with INVALID_ARGUMENT, and cannot decode bytes
+     * that are not UTF-8.
+     */
     static Codec<String> text() {
         return new Codec<>() {
             @Override
@@ -38,7 +40,7 @@ public interface Codec<T> {
 
             @Override
             public String decode(byte[] bytes) {
-                return new String(bytes, StandardCharsets.UTF_8);
+                return Utf8Text.decode(bytes);
             }
         };
     }

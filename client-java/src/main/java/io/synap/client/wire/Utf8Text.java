@@ -3,8 +3,9 @@ package io.synap.client.wire;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
-/** Encodes text as UTF-8, which cannot represent an unpaired surrogate. Stateless. */
+/** Converts between text and UTF-8, and refuses what the conversion would change. Stateless. */
 public final class Utf8Text {
     private Utf8Text() {}
 
@@ -24,6 +25,16 @@ public final class Utf8Text {
             }
         }
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not UTF-8 */
+    public static String decode(byte[] bytes) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        // The constructor replaces invalid bytes by U+FFFD, which valid text can contain too.
+        if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)) {
+            throw new IllegalArgumentException("it is not UTF-8 text; read it with Codec.bytes()");
+        }
+        return text;
     }
 
     /** Replaces unpaired surrogates by question marks, for diagnostic text that must not be refused. */

@@ -38,8 +38,10 @@ final class JsonCodecTest {
     }
 
     @Test
-    void textCodecReplacesInvalidUtf8() {
-        assertThat(Codec.text().decode(new byte[] {'a', -1})).isEqualTo("a\ufffd");
+    void textCodecRefusesInvalidUtf8ButKeepsAStoredReplacementCharacter() {
+        assertThatThrownBy(() -> Decoding.decode(Codec.text(), new byte[] {'a', -1}, () -> "the value"))
+                .hasMessageContainingAll("CODEC_FAILED", "Codec.bytes()");
+        assertThat(Codec.text().decode(utf8("a\ufffd"))).isEqualTo("a\ufffd");
     }
 
     @Test
