@@ -69,8 +69,7 @@ class Queues(Leases[Delivery]):
 
     def messages(self, queue: str, *, state: MessageState | None = None) -> Iterator[Fields]:
         """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
-        for each in self._call.pages("queue.messages", queue=queue, state=state):
-            yield each
+        return self._call.pages("queue.messages", queue=queue, state=state)
 
     def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""

@@ -138,10 +138,9 @@ class AsyncQueues(AsyncLeases[Delivery]):
     async def stats(self, queue: str) -> Fields:
         return dict(await self._call("queue.stats", queue=queue))
 
-    async def messages(self, queue: str, *, state: MessageState | None = None) -> AsyncIterator[Fields]:
+    def messages(self, queue: str, *, state: MessageState | None = None) -> AsyncIterator[Fields]:
         """Yields messages without their payloads, and without receiving them. A delayed one has `due_ms`."""
-        async for each in self._call.pages("queue.messages", queue=queue, state=state):
-            yield each
+        return self._call.pages("queue.messages", queue=queue, state=state)
 
     async def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
