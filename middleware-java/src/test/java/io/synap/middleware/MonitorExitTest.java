@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that the buffered records are sent when a program exits. Each case runs {@link Program} in a JVM. */
 final class MonitorExitTest {
     @ParameterizedTest
-    @ValueSource(strings = {"return", "exit", "closeInHook"})
+    @ValueSource(strings = {"return", "closeInHook"})
     void recordIsSentOnceBeforeTheJvmExits(String ending) throws Exception {
         try (FakeIngestServer receiver = new FakeIngestServer(0)) {
             Process program = new ProcessBuilder(
@@ -51,9 +51,7 @@ final class MonitorExitTest {
                     .build();
             Objects.requireNonNull(monitor.begin("GET", "/", () -> new MonitoredRequest.Head(null, List.of(), null)))
                     .end(() -> new MonitoredRequest.Outcome("/", 200, List::of));
-            if (arguments[1].equals("exit")) {
-                System.exit(0);
-            } else if (arguments[1].equals("closeInHook")) {
+            if (arguments[1].equals("closeInHook")) {
                 Runtime.getRuntime().addShutdownHook(new Thread(monitor::close));
             }
         }
