@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** The in-flight calls of one connection, in a ring indexed by request ID. Thread-safe. */
 final class InFlightClientCalls {
     /**
-     * The maximum number of concurrent long polls. It stays below 64, because an older server (one without
-     * {@code connection.cancel}) stops reading from a connection with that many, and then does not even answer pings.
+     * The maximum number of concurrent long polls, besides the 960 waits for jobs. The server stops reading from a
+     * connection with more than 1,024, and then does not even answer pings.
      */
     static final int LONG_POLLS_MAX = 48;
 
@@ -121,6 +121,11 @@ final class InFlightClientCalls {
     synchronized boolean isBusy() {
         return count > longPolls
                 || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
+    }
+
+    /** Whether a call with a lower submission index is in flight, other than a long poll. */
+    synchronized boolean hasCallBefore(long order) {
+        return Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.isPromptAndBefore(order));
     }
 
     int freeSlots() {

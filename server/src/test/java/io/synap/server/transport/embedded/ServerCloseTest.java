@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -71,16 +70,9 @@ final class ServerCloseTest {
     void closeIsSafeFromConcurrentThreadsAndCompletionCallbacks() throws Exception {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
-            CountDownLatch written = new CountDownLatch(1);
-            CompletableFuture<Void> closed = client.kv()
-                    .set("k", "v")
-                    .thenRun(() -> {
-                        written.countDown();
-                        server.close();
-                    })
-                    .toCompletableFuture();
-            // An earlier close would refuse the write.
-            written.await();
+            // The write fails if another thread closes the server before its fsync.
+            CompletableFuture<Boolean> closed =
+                    client.kv().set("k", "v").handle((_, _) -> server.close()).toCompletableFuture();
             List<CompletableFuture<Boolean>> others = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
                 others.add(CompletableFuture.supplyAsync(
