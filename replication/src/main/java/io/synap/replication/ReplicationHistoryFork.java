@@ -74,7 +74,7 @@ final class ReplicationHistoryFork {
     private void startIncarnation(long incarnation) throws IOException {
         Bytes levelRecord = Bytes.utf8(FeatureLevelFile.RECORD_NAME);
         int levelShard = HashSlots.shardOf(levelRecord.toArray());
-        int level = Math.max(FeatureLevelFile.readIfPresent(files, directory), OperationType.INCARNATION_LEVEL);
+        int level = Math.max(FeatureLevelFile.readIfPresent(files, directory), OperationType.FEATURE_LEVEL_MIN);
         FeatureLevelFile.write(level, files, directory);
         // The level comes first, so that a replica of an earlier version stops before an operation that it cannot read.
         applyAndLog(

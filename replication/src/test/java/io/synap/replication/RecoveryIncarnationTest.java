@@ -93,7 +93,7 @@ final class RecoveryIncarnationTest {
         try (TestNode second = start(Path.of("/again"), FsyncPolicy.EVERYSEC)) {
             assertThat(write(second)).isGreaterThan(version + 1_000_000);
         }
-        assertThat(FeatureLevelFile.readIfPresent(files, RESTORED)).isEqualTo(OperationType.INCARNATION_LEVEL);
+        assertThat(FeatureLevelFile.readIfPresent(files, RESTORED)).isEqualTo(OperationType.FEATURE_LEVEL_MIN);
     }
 
     @ParameterizedTest

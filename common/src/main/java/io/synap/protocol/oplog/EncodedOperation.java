@@ -51,34 +51,12 @@ public final class EncodedOperation {
         RawMemory.putByte(operation + EVENT_OFFSET, (byte) event);
     }
 
-    /** Returns the lowest feature level (data format version) that a node must support to read the operation. */
+    /**
+     * Returns the feature level (data format version) from which the operation may be written. A new variant of an
+     * existing type, such as one with a new flag, must be recognized here.
+     */
     public static int featureLevel(long operation) {
-        byte type = type(operation);
-        if (type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.compactsExisting(operation)) {
-            return OperationType.TOPIC_CHANGES_LEVEL;
-        }
-        if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
-                || (type == OperationType.SHARED_CREATE
-                        && SharedGroupOperationCodec.continuesDeliveryNumbers(operation))) {
-            return OperationType.HISTORY_LEVEL;
-        }
-        if (type == OperationType.QUEUE_PUBLISH && hasFlag(operation, OperationFlags.OVERSHOOTS)) {
-            return OperationType.QUEUE_OVERSHOOT_LEVEL;
-        }
-        if (OperationType.isQueueOperation(type) && QueueOperationCodec.needsLimitsLevel(operation)) {
-            return OperationType.QUEUE_LIMITS_LEVEL;
-        }
-        if (type == OperationType.ROOM_SEAL && StreamOperationCodec.sealsLastChunk(operation)) {
-            return OperationType.LAST_CHUNK_SEAL_LEVEL;
-        }
-        if (startsIncarnation(operation)) {
-            return OperationType.INCARNATION_LEVEL;
-        }
-        if (type == OperationType.ROOM_RESEAL && StreamOperationCodec.mergesFiles(operation)) {
-            return OperationType.HISTORY_MERGE_LEVEL;
-        }
-        // Databases other than 0 need feature level 2.
-        return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
+        return OperationType.featureLevel(type(operation));
     }
 
     /** Whether the operation is a SKIP whose argument is an {@linkplain Incarnations incarnation}. */

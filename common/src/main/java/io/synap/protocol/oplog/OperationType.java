@@ -237,26 +237,11 @@ public final class OperationType {
     /** The {@linkplain Incarnations incarnation} of a recovered shard. */
     public static final byte INCARNATION_ITEM = 127;
 
-    /** The feature level of sealed events. */
-    static final int HISTORY_LEVEL = 7;
+    /** The lowest feature level at which this release writes. Every release that has it knows all types above. */
+    public static final int FEATURE_LEVEL_MIN = 9;
 
     /** The feature level of a QUEUE_PUBLISH with {@link OperationFlags#OVERSHOOTS}. */
     public static final int QUEUE_OVERSHOOT_LEVEL = 8;
-
-    /** The feature level of a queue's delivery limits, and of postponing and promoting its messages. */
-    public static final int QUEUE_LIMITS_LEVEL = 9;
-
-    /** The feature level from which a seal can include the last chunk of a room. */
-    static final int LAST_CHUNK_SEAL_LEVEL = 8;
-
-    /** The feature level from which a reseal can merge history files. */
-    public static final int HISTORY_MERGE_LEVEL = 9;
-
-    /** The feature level of added partitions, and of the compaction of existing events. */
-    public static final int TOPIC_CHANGES_LEVEL = 8;
-
-    /** The feature level from which a SKIP can start an incarnation, and numbers have more than 48 bits. */
-    public static final int INCARNATION_LEVEL = 9;
 
     private OperationType() {}
 
@@ -274,20 +259,13 @@ public final class OperationType {
         return (type >= SET && type <= COLLECTION) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
     }
 
-    /** The feature level from which an operation exists. */
+    /** The feature level from which an operation may be written. */
     static int featureLevel(byte type) {
-        if (type == TOPIC_GROW || type == TOPIC_GROUP_GROW) {
-            return TOPIC_CHANGES_LEVEL;
-        }
-        // Level 2 covers COLLECTION, REMEMBER and ROOM_EXPIRE to ROOM_LEFT. HISTORY_LEVEL covers ROOM_SEAL to
-        // MOVE_HOLD.
-        boolean isAboveFirstLevel = type == COLLECTION
-                || (type > QUEUE_REMOVE && type < STREAM_FIRST)
-                || (type > ROOM_SET_ID && type < SHARED_FIRST);
-        if (!isAboveFirstLevel) {
-            return 1;
-        }
-        return type >= ROOM_SEAL ? HISTORY_LEVEL : 2;
+        return switch (type) {
+            // No release has these types, so an operation that takes one needs the next level.
+            case 29, 30, 78, 79 -> FEATURE_LEVEL_MIN + 1;
+            default -> FEATURE_LEVEL_MIN;
+        };
     }
 
     /** Whether it is an operation on keys. */

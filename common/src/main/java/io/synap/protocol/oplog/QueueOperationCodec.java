@@ -125,20 +125,6 @@ public final class QueueOperationCodec {
                 && (RawMemory.getLong(EncodedOperation.valueAddress(operation)) & PROMOTES) != 0;
     }
 
-    /** Whether a well-formed operation on a queue needs {@link OperationType#QUEUE_LIMITS_LEVEL}. */
-    static boolean needsLimitsLevel(long operation) {
-        return switch (EncodedOperation.type(operation)) {
-            case OperationType.QUEUE_NACK -> postpones(RawMemory.getLong(EncodedOperation.valueAddress(operation)));
-            case OperationType.QUEUE_REDRIVE -> promotes(operation);
-            case OperationType.QUEUE_CONFIGURE -> {
-                OperationBodyReader body = new OperationBodyReader().wrap(operation);
-                body.skip(1);
-                yield readSettings(body).keySet().stream().anyMatch(QueueSetting::isDeliveryLimit);
-            }
-            default -> false;
-        };
-    }
-
     /** The maximum length of the body and the name. */
     static int encodedLengthMax(QueueOperation operation) {
         return operation.queue().length()

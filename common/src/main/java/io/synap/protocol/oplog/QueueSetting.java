@@ -46,7 +46,7 @@ public enum QueueSetting {
     /** The number of settings; their indexes are below it. */
     public static final int COUNT = 18;
 
-    /** The number of settings that every version knows. The {@linkplain #isDeliveryLimit others} follow them. */
+    /** The number of settings that every queue's image has. The {@linkplain #isDeliveryLimit others} follow them. */
     public static final int BASIC_COUNT = 15;
 
     /** The longest time that can be set: about a hundred years. */
@@ -76,7 +76,7 @@ public enum QueueSetting {
         return code - 1;
     }
 
-    /** Whether it limits deliveries across all consumers, which needs {@link OperationType#QUEUE_LIMITS_LEVEL}. */
+    /** Whether it limits deliveries across all consumers. */
     public boolean isDeliveryLimit() {
         return index() >= BASIC_COUNT;
     }

@@ -142,7 +142,7 @@ public sealed interface SharedGroupOperation extends Operation {
      * @param entriesRead how many of the room's events count as read; -1 for unknown
      * @param createsRoom whether a missing room is created
      * @param groupsMax how many groups the room may have, this one included
-     * @param lastDeliveryNumber its deliveries are numbered after this one; above 0 it needs feature level 7
+     * @param lastDeliveryNumber its deliveries are numbered after this one
      */
     record Create(
             Bytes room,

@@ -57,11 +57,6 @@ public final class SharedGroupOperationCodec {
         return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
     }
 
-    /** Whether a CREATE continues the delivery numbers of a deleted group. */
-    static boolean continuesDeliveryNumbers(long operation) {
-        return decode(operation) instanceof SharedGroupOperation.Create create && create.lastDeliveryNumber() != 0;
-    }
-
     static int encodedLength(SharedGroupOperation operation) {
         return encodeToNewWriter(operation).length();
     }

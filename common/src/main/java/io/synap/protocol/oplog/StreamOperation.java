@@ -214,7 +214,7 @@ public sealed interface StreamOperation extends Operation {
      *     idempotent
      * @param lastOffset the highest offset that may be sealed
      * @param fileId the id of the history file
-     * @param includesLastChunk whether the room's last chunk may be sealed too, which needs feature level 8
+     * @param includesLastChunk whether the room's last chunk may be sealed too
      */
     record Seal(
             Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId fileId, boolean includesLastChunk)
@@ -235,8 +235,8 @@ public sealed interface StreamOperation extends Operation {
             implements StreamOperation {}
 
     /**
-     * Replaces consecutive history files of a room with one that has their existing events. It is a form of the reseal,
-     * and needs feature level 9. It changes nothing unless the room has exactly these files in this order.
+     * Replaces consecutive history files of a room with one that has their existing events. It is a form of the reseal.
+     * It changes nothing unless the room has exactly these files in this order.
      *
      * @param firstOffset an offset that the first source covers
      * @param fileId the id of the merged file

@@ -123,19 +123,7 @@ public final class StreamOperationCodec {
         return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & COMPACTS_EXISTING) != 0;
     }
 
-    /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
-    static boolean setsMemoryBytes(long operation) {
-        return (RawMemory.getByte(EncodedOperation.valueAddress(operation) + 1) & SETS_MEMORY_BYTES) != 0;
-    }
-
-    /**
-     * Whether a ROOM_SEAL includes the room's last chunk. Its complemented offset matches no chunk in an earlier
-     * release, which therefore cannot write fewer events under the same file id.
-     */
-    static boolean sealsLastChunk(long operation) {
-        return RawMemory.getLong(EncodedOperation.valueAddress(operation) + Long.BYTES) < 0;
-    }
-
+    /** A seal that includes the room's last chunk has the complement of its first offset. */
     private static Seal readSeal(Bytes room, OperationBodyReader body) {
         long epoch = body.getLong();
         long first = body.getLong();

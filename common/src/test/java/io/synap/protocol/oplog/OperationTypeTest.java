@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /** Guards the numbers of operation types, which are stored in logs and sent to members of earlier versions. */
 final class OperationTypeTest {
-    /** The types that the releases up to feature level 8 do not know. None of them has written one. */
-    private static final Set<Integer> FREE_AT_LEVEL_8 = Set.of(29, 30, 78, 79);
+    /** The types that no release knows. */
+    private static final Set<Integer> FREE_TYPES = Set.of(29, 30, 78, 79);
 
     private static Map<String, Byte> types() throws IllegalAccessException {
         Map<String, Byte> types = new TreeMap<>();
@@ -29,21 +29,19 @@ final class OperationTypeTest {
     }
 
     @Test
-    void typeThatEarlierReleasesDoNotKnowNeedsALaterFeatureLevel() throws IllegalAccessException {
-        types().forEach((name, type) -> {
-            if (FREE_AT_LEVEL_8.contains((int) type)) {
-                assertThat(OperationType.featureLevel(type))
-                        .as("OperationType.featureLevel of %s", name)
-                        .isGreaterThan(8);
-            }
-        });
+    void onlyATypeThatNoReleaseKnowsNeedsALaterFeatureLevel() {
+        for (byte type = OperationType.SET; type < OperationType.IMAGE_FIRST; type++) {
+            assertThat(OperationType.featureLevel(type) > OperationType.FEATURE_LEVEL_MIN)
+                    .as("type %d needs a later level", type)
+                    .isEqualTo(FREE_TYPES.contains((int) type));
+        }
     }
 
     @Test
     void everyOtherNumberOfAnOperationIsTaken() throws IllegalAccessException {
         Map<String, Byte> types = types();
         for (byte type = OperationType.SET; type < OperationType.IMAGE_FIRST; type++) {
-            if (!FREE_AT_LEVEL_8.contains((int) type)) {
+            if (!FREE_TYPES.contains((int) type)) {
                 assertThat(types).containsValue(type);
             }
         }

@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.oplog.Bytes;
-import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.QueueOperation;
-import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
 import java.io.IOException;
@@ -120,21 +117,6 @@ final class QueueDeliveryLimitTest {
         assertThat(store.image().getFirst()).hasSize(before.length + 3 * Long.BYTES);
         store.configure(QueueSetting.IN_FLIGHT_MAX, 0);
         assertThat(store.image().getFirst()).isEqualTo(before);
-    }
-
-    @Test
-    void onlyLimitsPostponingAndPromotingNeedFeatureLevel9() {
-        Bytes name = QueueEngineFixture.name();
-        List<QueueOperation> operations = List.of(
-                new QueueOperation.Configure(name, ConfigureMode.EITHER, Map.of(QueueSetting.PAUSED, 1L)),
-                new QueueOperation.Configure(name, ConfigureMode.EITHER, Map.of(QueueSetting.IN_FLIGHT_MAX, 1L)),
-                new QueueOperation.Nack(name, QueueOperationCodec.RELEASE, Bytes.EMPTY, List.of()),
-                new QueueOperation.Nack(name, QueueOperationCodec.POSTPONES | 5, Bytes.EMPTY, List.of()),
-                new QueueOperation.Redrive(name, List.of(1L)),
-                new QueueOperation.Promote(name, List.of(1L)));
-        assertThat(operations)
-                .map(operation -> QueueEngineFixture.withEncoded(operation, EncodedOperation::featureLevel))
-                .containsExactly(1, 9, 1, 9, 1, 9);
     }
 
     @Test

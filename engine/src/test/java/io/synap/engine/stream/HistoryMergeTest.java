@@ -68,14 +68,12 @@ final class HistoryMergeTest {
     }
 
     @Test
-    void mergeIsEncodedAsAResealOfFeatureLevel9() {
+    void mergeIsEncodedAsAReseal() {
         sealFiles(4, 1);
         Merge merge = plan();
 
         assertThat(merge.sources()).hasSize(4);
         assertThat(RoomEngineFixture.withEncoded(merge, EncodedOperation::type)).isEqualTo(OperationType.ROOM_RESEAL);
-        assertThat(RoomEngineFixture.withEncoded(merge, EncodedOperation::featureLevel))
-                .isEqualTo(9);
         assertThat(RoomEngineFixture.<Operation>withEncoded(merge, OperationCodec::decode))
                 .isEqualTo(merge);
     }

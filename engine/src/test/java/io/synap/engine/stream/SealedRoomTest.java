@@ -98,19 +98,15 @@ final class SealedRoomTest {
     }
 
     @Test
-    void onlyStreamOperationsThatUseTieredStorageRequireAnUpgradedCluster() {
+    void operationsOfTieredStorageAreDecodedAsTheyWereEncoded() {
         HistoryFileId fileId = new HistoryFileId(-1, 2);
         Operation plain = new StreamOperation.Configure(ROOM, Mode.EITHER, new Settings(1L, 2L, 3L, true));
-        assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::featureLevel))
-                .isEqualTo(1);
         assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::valueLength))
                 .isEqualTo(27);
         for (Operation each : List.of(
                 new StreamOperation.Configure(ROOM, Mode.EITHER, memoryBytes(5)),
                 new StreamOperation.Seal(ROOM, 1, 2, 3, fileId),
                 new StreamOperation.Reseal(ROOM, 1, 2, fileId, new HistoryFileId(3, 4)))) {
-            assertThat(RoomEngineFixture.withEncoded(each, EncodedOperation::featureLevel))
-                    .isEqualTo(7);
             assertThat(RoomEngineFixture.<Operation>withEncoded(each, OperationCodec::decode))
                     .isEqualTo(each);
         }
@@ -166,7 +162,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void smallRoomIsSealedWholeByAnOperationOfFeatureLevelEight() {
+    void smallRoomIsSealedWhole() {
         fill(10);
         assertThat(history.largestSealable()).isNull();
         history.setDefaultMemoryBytes(_ -> 1);
@@ -174,8 +170,6 @@ final class SealedRoomTest {
         assertThat(history.isSealDue()).isFalse();
 
         Operation seal = history.wholeRoomSeal(room(), sealed.nextRun());
-        assertThat(RoomEngineFixture.<Integer>withEncoded(seal, EncodedOperation::featureLevel))
-                .isEqualTo(8);
         assertThat(RoomEngineFixture.<Operation>withEncoded(seal, OperationCodec::decode))
                 .isEqualTo(seal);
         assertThat(sealed.apply(seal).applied()).isTrue();

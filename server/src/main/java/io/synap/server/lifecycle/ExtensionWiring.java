@@ -88,8 +88,7 @@ public final class ExtensionWiring implements AutoCloseable {
                             (GrantorCheck) (grantor, project) ->
                                     handlerDependencies().accounts().mayReadLogs(grantor, project),
                             ExtensionHistoryAdapter.of(node.history(), dataFolder),
-                            (ExtensionFeatureLevel)
-                                    level -> node.featureLevel().use(level, node.leaderTracker() != null),
+                            (ExtensionFeatureLevel) node.featureLevel()::use,
                             (ExtensionStorageBudget)
                                     name -> node.budget().extensions().freeBytes(node, name),
                             ExtensionCaller.completionNotifier((requester, subject, result, error) ->

@@ -69,7 +69,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Recover the engine from the snapshot and the operation log.
  *   <li>On a cluster member, put a {@link ReplicatedLog} in front of the local operation log.
  *   <li>Set the initial role. A member starts as REPLICA until it is elected. A replica without a consistent copy
- *       starts as LOADING. A standalone server is PRIMARY.
+ *       starts as LOADING. A standalone server is PRIMARY, and raises older data to the highest feature level.
  * </ol>
  *
  * <p>A failure of the operation log faults the node. {@link #close} frees native memory, so all threads that read data
@@ -166,8 +166,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 promoteFormerReplicaAndPersistState(config, persistence, replicaOf, engine);
             }
             initMembership(config, node, replicaOf, random);
-            node.changeRole(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
-            persistAndEnforceFeatureLevel(node, persistence);
+            ReplicationRole role = replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA;
+            setRoleAndFeatureLevel(node, role, persistence);
             if (persistence == null) {
                 return new NodeStorage(engine, null, node, null, replicaOf, null, null);
             }
@@ -297,14 +297,29 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     /**
-     * Persists each change of the feature level (the version of the data format), and faults the node if this release
-     * does not support the level.
+     * Sets the initial role and the {@link FeatureLevel}. From then on, each higher level is written to its file, and
+     * faults the node if this release does not support it.
      */
-    private static void persistAndEnforceFeatureLevel(DataNode node, @Nullable NodePersistence persistence)
-            throws IOException {
-        node.featureLevel().watch(level -> {
+    private static void setRoleAndFeatureLevel(
+            DataNode node, ReplicationRole role, @Nullable NodePersistence persistence) throws IOException {
+        int fileLevel =
+                persistence == null ? 0 : FeatureLevelFile.readIfPresent(persistence.files(), persistence.directory());
+        boolean isEmpty = ShardSequenceVector.of(node.engine()::sequence).total() == 0;
+        int recordedLevel = node.featureLevel().recorded();
+        int dataLevel = recordedLevel > 0 || isEmpty ? recordedLevel : fileLevel;
+        if (persistence != null && role == ReplicationRole.PRIMARY && !isEmpty && dataLevel < FeatureLevel.MAX) {
+            LOG.info("the data gets feature level {}; releases with a lower level cannot open it", FeatureLevel.MAX);
+            node.becomePrimary(FeatureLevel.MAX);
+            // Once the file has the level, no later start would log a lost record again.
+            persistence.log().awaitSynced(persistence.log().appended());
+        } else {
+            node.changeRole(role);
+        }
+        // A replica also takes the highest level, because its primary may have no record.
+        int initialLevel = node.leaderTracker() == null ? Math.max(dataLevel, FeatureLevel.MAX) : dataLevel;
+        node.featureLevel().watch(initialLevel, level -> {
             try {
-                if (persistence != null) {
+                if (persistence != null && level > fileLevel) {
                     FeatureLevelFile.write(level, persistence.files(), persistence.directory());
                 }
                 FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, level);
@@ -316,7 +331,6 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (failure != null) {
             throw new IOException(failure.getMessage(), failure);
         }
-        node.featureLevel().raiseAtFirstUse();
     }
 
     /**

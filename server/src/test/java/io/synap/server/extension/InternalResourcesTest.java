@@ -2,7 +2,6 @@ package io.synap.server.extension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
@@ -12,7 +11,6 @@ import io.synap.client.queue.QueuePage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.extension.LogServerFixture.Answer;
@@ -54,8 +52,6 @@ final class InternalResourcesTest {
             "persistence.dir=" + folder.resolve("data"),
             "resp.enabled=true",
             "resp.port=0",
-            // History would raise the feature level above that of the grant inspect.
-            "logs.history_memory_bytes=0",
             "jobs.webhook_hosts=[127.0.0.1]"
         };
         server = LogServerFixture.start(settings);
@@ -201,8 +197,6 @@ final class InternalResourcesTest {
                 .contains("queue_list", "queue_messages")
                 .doesNotContain("queue_receive");
         assertThatThrownBy(() -> key("kv", "inspect")).hasMessageContaining("only for the resources queue");
-        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
-        assertThat(server.node().featureLevel().get()).isEqualTo(5);
     }
 
     @Test

@@ -61,7 +61,7 @@ final class RestoredServerTest {
         long version;
         JsonNode message;
         try (TestServer server = start("restored")) {
-            assertThat(server.node().featureLevel().get()).isEqualTo(FeatureLevel.INCARNATIONS);
+            assertThat(server.node().featureLevel().recorded()).isEqualTo(FeatureLevel.MAX);
             cursor = latestCursor(server);
             version = server.ask("PUT /api/v1/kv/lock {\"value\":\"holder\"}")
                     .path("version")

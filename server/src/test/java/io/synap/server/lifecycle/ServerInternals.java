@@ -6,7 +6,6 @@ import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.RaftProvider;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.DelayedQuorum;
-import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestEventLoops;
 import io.synap.server.cluster.grid.ClusterGrid;
@@ -17,7 +16,6 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.lifecycle.extension.ExtensionHost;
@@ -139,14 +137,7 @@ public final class ServerInternals {
                 || config.replication().follow().isPresent()) {
             return SynapServer.start(loaded, clock, rules, tracing);
         }
-        SynapServer server = start(loaded, clock, rules, tracing, () -> Integer.MAX_VALUE, entry -> {});
-        // A leader commits the feature level that its members have confirmed.
-        FeatureLevel level = node(server).featureLevel();
-        if (!level.allows(FeatureLevel.MAX)) {
-            level.raise(FeatureLevel.MAX);
-            Eventually.until(() -> level.allows(FeatureLevel.MAX));
-        }
-        return server;
+        return start(loaded, clock, rules, tracing, () -> Integer.MAX_VALUE, entry -> {});
     }
 
     /**
@@ -185,7 +176,6 @@ public final class ServerInternals {
                                         restart.run();
                                     }));
                                     DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
-                                    node.featureLevel().confirm(FeatureLevel.MAX);
                                     node.changeRole(ReplicationRole.PRIMARY);
                                     return majority;
                                 }));

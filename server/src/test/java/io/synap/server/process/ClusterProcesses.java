@@ -59,12 +59,6 @@ public final class ClusterProcesses implements AutoCloseable {
         startAll();
     }
 
-    /** @param before the start of the first command line of each member */
-    public ClusterProcesses(Path folder, List<String> before) throws IOException {
-        this(folder, null, freePorts());
-        IntStream.range(0, COUNT).parallel().forEach(member -> start(member, before));
-    }
-
     /** @param ports the ports for Raft, for replication and for the grid */
     private ClusterProcesses(Path folder, @Nullable NetworkNamespaces hosts, List<Integer> ports, String... settings) {
         this.folder = folder;

@@ -7,7 +7,6 @@ import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.GridFaults;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.lifecycle.ServerInternals;
@@ -102,10 +101,9 @@ public class ShardGroupCluster extends TestCluster {
         register(memberName(group), TestServer.of(starter.start(SynapConfig.load(null, Map.of(), all))));
     }
 
-    /** Waits until the member leads, and accepts every command. */
+    /** Waits until the member leads. */
     public void awaitLeader(int group) {
-        Eventually.until(() -> node(group).role() == ReplicationRole.PRIMARY
-                && node(group).featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> node(group).role() == ReplicationRole.PRIMARY);
     }
 
     public void stop(int group) {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLink;
@@ -83,7 +83,7 @@ public final class ThreeVoterCluster extends TestCluster {
     public TestServer addGroupWith(String name, String... more) throws IOException {
         TestServer other = startSecondGroup(more);
         DataNode node = other.node();
-        Eventually.until(() -> node.featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> node.role() == ReplicationRole.PRIMARY);
         administer("add-group", "{'nodes':'" + secondGroup + "'}");
         Eventually.until(() -> node.groups().leader(1) != null
                 && VOTERS.stream().allMatch(each -> node(each).groups().leader(2) != null));
@@ -93,7 +93,7 @@ public final class ThreeVoterCluster extends TestCluster {
 
     /** Adds another cluster as the second shard group, and moves the shard of this name there. */
     public void addGroupWith(String name, ThreeVoterCluster other) {
-        Eventually.until(() -> other.node(other.leader()).featureLevel().allows(FeatureLevel.MAX));
+        var _ = other.leader();
         administer("add-group", "{'nodes':'" + String.join(",", other.addresses) + "'}");
         Eventually.until(() -> VOTERS.stream()
                 .allMatch(each -> node(each).groups().leader(2) != null

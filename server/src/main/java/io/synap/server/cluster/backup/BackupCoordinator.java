@@ -212,7 +212,7 @@ public final class BackupCoordinator {
         try {
             return node.groups().scatterGather().call(group, rpc, request);
         } catch (RpcRefusedException e) {
-            // The group has an earlier version, or this server is a copy. A retry would not help.
+            // The group refuses this server, for example because it is a copy. A retry would not help.
             throw new SynapException(ErrorCode.CLUSTER_REFUSED, "group " + group + ": " + e.getMessage());
         } catch (IOException e) {
             throw new IOException("group " + group + ": " + e.getMessage(), e);

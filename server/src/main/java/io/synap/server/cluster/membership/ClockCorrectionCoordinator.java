@@ -7,7 +7,6 @@ import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.rpc.NoBody;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,12 +60,6 @@ final class ClockCorrectionCoordinator {
         MemberStatus leader = members.get(status.leader());
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " has no leader");
-        }
-        if (leader.capabilities().level() < FeatureLevel.CLOCK_CORRECTION) {
-            throw new SynapException(
-                    ErrorCode.FEATURE_NOT_READY,
-                    "a clock correction needs feature level %d in group %d; upgrade it"
-                            .formatted(FeatureLevel.CLOCK_CORRECTION, group));
         }
         new TreeMap<>(members).forEach((name, member) -> {
             // The member has read its clock between the two readings of this one.

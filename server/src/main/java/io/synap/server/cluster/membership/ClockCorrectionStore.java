@@ -6,7 +6,6 @@ import io.synap.replication.clock.ClusterTime;
 import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.time.ClockCorrection;
 import io.synap.server.core.time.NodeClock;
@@ -47,7 +46,6 @@ public final class ClockCorrectionStore {
     }
 
     private static long correct(DataNode node) throws IOException, InterruptedException {
-        node.featureLevel().use(FeatureLevel.CLOCK_CORRECTION, /* isMember= */ true);
         ClusterTime time = node.time().clusterTime();
         long stepMillis = stepMillis(time);
         if (stepMillis != 0) {

@@ -17,6 +17,7 @@ import io.synap.server.cluster.rebalance.RebalanceClient;
 import io.synap.server.cluster.sharding.ShardGroupAdmin;
 import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -108,7 +109,7 @@ public final class ClusterAdmin {
             return capabilities.values().stream()
                     .mapToInt(MemberCapabilities::level)
                     .max()
-                    .orElse(1);
+                    .orElse(FeatureLevel.MIN);
         }
 
         /** The limits of a member that differ from those of the leader. */

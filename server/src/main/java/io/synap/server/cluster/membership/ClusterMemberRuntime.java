@@ -181,9 +181,6 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         leaderTracker.add(new LeaderTracker.Server(
                         self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token())
                 .withAdvertised(dependencies.config().advertisedAddress()));
-        if (!AppliedIndex.isMember(storage().files(), storage().directory())) {
-            statusPoller.markBootstrapping();
-        }
         shardGroupRpcServer.start();
         log.onStepDown(reason -> roleChangeExecutor.execute(() -> stepDownAndRestart(reason)));
         raftNode = RaftNode.start(
@@ -478,12 +475,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 // With cluster.keep_data the data may come from a backup, so shard ownership must be checked with the
                 // other groups.
                 shardGroupRpcServer.onElected(dependencies.config().keepData());
-                // The feature level is the cluster-wide format version. Enable it locally before the first client
-                // write; storing it requires the primary role.
                 int level = statusPoller.resolveFeatureLevelAtElection();
                 node.featureLevel().confirm(level);
-                node.changeRole(ReplicationRole.PRIMARY);
-                statusPoller.raiseFeatureLevel(level);
+                node.becomePrimary(level);
             } catch (IOException error) {
                 log.stepDown(error);
             }

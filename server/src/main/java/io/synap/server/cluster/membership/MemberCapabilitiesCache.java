@@ -80,11 +80,6 @@ final class MemberCapabilitiesCache {
         return responses;
     }
 
-    /** Whether a member is known not to understand this feature level. */
-    boolean isAnyBelow(int level) {
-        return capabilitiesByMember.values().stream().anyMatch(capabilities -> capabilities.levelMax() < level);
-    }
-
     /** Whether data of this size may have been admitted by a current member that has more memory than this member. */
     boolean isFromLargerMember(long usedBytes) {
         capabilitiesByMember.keySet().retainAll(otherNames());

@@ -9,7 +9,6 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareNodeStatus;
 import io.synap.replication.scheduler.Backoff;
 import io.synap.replication.scheduler.ClusterScheduler;
-import io.synap.replication.scheduler.Deadline;
 import io.synap.replication.scheduler.Task;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -67,8 +66,8 @@ final class MemberStatusPoller implements AutoCloseable {
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     /** The limit differences that were last logged. */
     private volatile List<String> loggedDifferences = List.of();
-    /** The feature level with which this member has bootstrapped the cluster; 0 if the cluster existed at its start. */
-    private volatile int bootstrapLevel;
+    /** The last leader whose feature level was logged as too low. */
+    private volatile String loggedLeader = "";
 
     private volatile long electedNanos;
 
@@ -84,25 +83,9 @@ final class MemberStatusPoller implements AutoCloseable {
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
     }
 
-    /** Called before the start, if the folder of this member belongs to no cluster yet. */
-    void markBootstrapping() {
-        bootstrapLevel = node.featureLevel().get();
-    }
-
-    /**
-     * Whether the cluster is still at the feature level with which it was bootstrapped, and no member is known to run
-     * an older version.
-     */
-    private boolean isBootstrapping() {
-        return node.featureLevel().get() == bootstrapLevel && !capabilitiesCache.isAnyBelow(FeatureLevel.MAX);
-    }
-
-    /**
-     * Returns whether this member has led long enough for every spare to have reported. A bootstrap needs no such wait.
-     */
+    /** Returns whether this member has led long enough for every spare to have reported. */
     private boolean knowsAllSpares() {
-        return node.role() == ReplicationRole.PRIMARY
-                && (isBootstrapping() || scheduler.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS);
+        return node.role() == ReplicationRole.PRIMARY && scheduler.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS;
     }
 
     void start() {
@@ -161,16 +144,45 @@ final class MemberStatusPoller implements AutoCloseable {
         }
     }
 
-    /** Fetches the leader's status, and adopts its time. */
+    /**
+     * Fetches the leader's status, and adopts its time.
+     *
+     * @throws IOException also if the leader's feature level is too low, see {@link #requireLeaderLevel}
+     */
     MemberStatus fetchLeaderStatusAndSyncClock(String leader) throws IOException {
         long startNanos = scheduler.nanoTime();
         MemberStatus response = capabilitiesCache.fetchStatus(leader);
         long roundTripMillis = scheduler.millisSince(startNanos) + 1;
+        requireLeaderLevel(leader, response.capabilities());
         if (response.time().estimated()) {
             throw new IOException(leader + " does not know the time of the cluster yet");
         }
         adoptLeaderTime(leader, response.time(), roundTripMillis);
         return response;
+    }
+
+    /**
+     * Checks that requests may be forwarded to this leader. Below {@link FeatureLevel#MIN}, a leader of release 1.2
+     * lacks protocols on which their order depends. It raises the level once all voters respond, so this node keeps
+     * voting and waits.
+     *
+     * <p>The level of a follower says nothing, because that follower may not have applied the record yet.
+     */
+    void requireLeaderLevel(String name, MemberCapabilities leader) throws IOException {
+        if (leader.level() >= FeatureLevel.MIN) {
+            return;
+        }
+        if (!name.equals(loggedLeader)) {
+            loggedLeader = name;
+            LOG.warn(
+                    "the leader {} has feature level {}, and this server forwards no requests below level {}; start or"
+                            + " remove the voters that are down, and upgrade older members to 1.2, or else stop all"
+                            + " members and start them with this version",
+                    name,
+                    leader.level(),
+                    FeatureLevel.MIN);
+        }
+        throw new IOException(name + " has feature level " + leader.level());
     }
 
     /**
@@ -229,20 +241,25 @@ final class MemberStatusPoller implements AutoCloseable {
 
     /**
      * Returns the feature level that this member can use from its first command as the leader. Normally that is the
-     * stored level. During a bootstrap, it waits briefly for all members and returns their common level, so that a
-     * fresh cluster supports all commands at once.
+     * present level. A group that is new, or whose data is below {@link FeatureLevel#MIN}, begins at the highest level
+     * of the members that respond, so that it supports all commands at once even if a voter is absent.
      */
     int resolveFeatureLevelAtElection() {
-        Deadline deadline = scheduler.deadline(MEMBER_START_TIMEOUT);
-        while (isBootstrapping() && !deadline.isExpired() && !scheduler.isStopping()) {
-            try {
-                return fetchCommonFeatureLevel();
-            } catch (IOException e) {
-                LOG.debug("cannot fetch the feature level of a member", e);
-                var _ = scheduler.trySleep(RETRY_DELAY);
-            }
+        FeatureLevel present = node.featureLevel();
+        if (present.allows(FeatureLevel.MAX) || present.recorded() >= FeatureLevel.MIN) {
+            return present.get();
         }
-        return node.featureLevel().get();
+        // A member that has just started votes shortly before it serves this RPC.
+        List<String> others = capabilitiesCache.otherNames();
+        Map<String, MemberStatus> statuses = new HashMap<>();
+        var _ = scheduler.pollUntil(scheduler.deadline(MEMBER_START_TIMEOUT), RETRY_DELAY, () -> {
+            statuses.putAll(capabilitiesCache.fetch(others));
+            return statuses.size() == others.size();
+        });
+        int commonLevel = statuses.values().stream()
+                .mapToInt(status -> status.capabilities().levelMax())
+                .reduce(FeatureLevel.MAX, Math::min);
+        return Math.max(present.get(), commonLevel);
     }
 
     /** The highest feature level that all members and spares understand. */
@@ -261,7 +278,7 @@ final class MemberStatusPoller implements AutoCloseable {
         return level;
     }
 
-    void raiseFeatureLevel(int level) {
+    private void raiseFeatureLevel(int level) {
         if (!node.isNonLeaderMember() && !node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);
             node.featureLevel().raise(level);

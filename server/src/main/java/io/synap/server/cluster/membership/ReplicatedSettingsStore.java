@@ -11,7 +11,6 @@ import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.TimedValue;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.rpc.RpcAttempt;
@@ -28,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,16 +36,11 @@ import org.slf4j.LoggerFactory;
  * member applies its own group's copy.
  *
  * <p>A direct change, for which a client is waiting, always overwrites the stored value. A pending change, which a
- * member applied locally because it could not be replicated yet, overwrites only a value with an older timestamp.
+ * member applied locally within a transaction, overwrites only a value with an older timestamp.
  */
 public final class ReplicatedSettingsStore {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedSettingsStore.class);
     private static final String RECORD = "settings";
-    /** The first leader of a cluster raises the feature level within this time. */
-    private static final long FEATURE_LEVEL_TIMEOUT_MILLIS = 1000;
-
-    /** Matches any spelling of the eviction policies that need {@link FeatureLevel#EVICTION_POLICIES}. */
-    private static final Pattern GATED_EVICTION_POLICIES = Pattern.compile("(?i)volatile.l[rf]u|random");
 
     private final DataNode node;
     private final LiveSettings liveSettings;
@@ -71,15 +64,13 @@ public final class ReplicatedSettingsStore {
     /** Registers the RPC handlers and starts replicating changes. */
     public void startReplicating(GlobalStateSync sync) {
         sync.rpc().registerHandler(SettingsRpcs.READ, callerValues -> handleRead(sync, callerValues));
-        sync.rpc().registerHandler(SettingsRpcs.WRITE, request -> handleWrite(sync, request));
+        sync.rpc().registerHandler(SettingsRpcs.WRITE, this::handleWrite);
         sync.onPull(RECORD, SettingsRpcs.PULL, () -> pullFromFirstGroup(sync));
         sync.schedulePeriodic("pending settings", () -> {
             Map<String, TimedValue> pending = liveSettings.pendingChanges();
-            if (sync.isEnabled()
-                    && !pending.isEmpty()
-                    && !tryCommitOnFirstGroup(
-                            sync, pending, /* direct= */ false, node.scheduler().nanoTime())) {
-                throw new SynapException(ErrorCode.FEATURE_NOT_READY);
+            if (!pending.isEmpty()) {
+                commitOnFirstGroup(
+                        sync, pending, /* direct= */ false, node.scheduler().nanoTime());
             }
         });
         liveSettings.setReplicator(changes -> {
@@ -88,7 +79,8 @@ public final class ReplicatedSettingsStore {
             RequestEffects effects = new RequestEffects();
             return sync.rpc().start(effects, _ -> {
                 try {
-                    return commitDirectChanges(sync, changes, beginNanos);
+                    commitOnFirstGroup(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
+                    return null;
                 } catch (InterruptedException e) {
                     throw effects.errorToReport(new SynapException(ErrorCode.SHUTTING_DOWN), /* isMember= */ true);
                 } catch (SynapException e) {
@@ -98,31 +90,10 @@ public final class ReplicatedSettingsStore {
         });
     }
 
-    private boolean commitDirectChanges(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
-            throws IOException, InterruptedException {
-        boolean committed = (sync.isFirstGroup() || sync.isEnabled())
-                && tryCommitOnFirstGroup(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
-        if (!committed) {
-            LOG.warn(
-                    "{} holds only on this member until the cluster has feature level {}",
-                    changes,
-                    requiredFeatureLevel(liveSettings.withTimestamps(changes)));
-        }
-        return committed;
-    }
-
-    /** Commits changes, within a deadline that includes their time in the job queue. Returns false if a group lacks the feature level. */
-    private boolean tryCommitOnFirstGroup(
+    /** Commits changes, within a deadline that includes their time in the job queue. */
+    private void commitOnFirstGroup(
             GlobalStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
             throws IOException, InterruptedException {
-        int level = requiredFeatureLevel(changes);
-        if (level > FeatureLevel.SHARED_STATE) {
-            awaitConditionOrTimeout(
-                    FEATURE_LEVEL_TIMEOUT_MILLIS, () -> node.featureLevel().allows(level));
-            if (!node.featureLevel().allows(level) || !node.groups().otherGroupsSupportLevel(level)) {
-                return false;
-            }
-        }
         long timeoutMillis =
                 LeaderTracker.LEADER_WAIT_MILLIS_MAX - node.scheduler().millisSince(beginNanos);
         Supplier<RpcAttempt> attempt = RpcAttempt.newRequest();
@@ -140,11 +111,7 @@ public final class ReplicatedSettingsStore {
                     LeaderTracker.STALENESS_MILLIS_MAX,
                     () -> storedValues().equals(mergeWithStored(committed, /* direct= */ false)));
             onRecordChanged(RECORD);
-            return true;
         } catch (SynapException e) {
-            if (e.code() == ErrorCode.FEATURE_NOT_READY || e.code() == ErrorCode.NOT_SUPPORTED) {
-                return false;
-            }
             if (e.code() == ErrorCode.NO_LEADER) {
                 // NO_LEADER would promise that nothing has changed, but an attempt that timed out can still reach the
                 // leader.
@@ -154,25 +121,7 @@ public final class ReplicatedSettingsStore {
         }
     }
 
-    /**
-     * Returns the feature level that the changes need. A member fails on a committed value that its version cannot
-     * parse.
-     */
-    private static int requiredFeatureLevel(Map<String, TimedValue> changes) {
-        if (changes.containsKey("persistence.history.room_memory_bytes")) {
-            return FeatureLevel.SMALL_ROOM_HISTORY;
-        }
-        String policy = changes.getOrDefault("memory.policy", TimedValue.NONE).text();
-        return GATED_EVICTION_POLICIES.matcher(policy).find()
-                ? FeatureLevel.EVICTION_POLICIES
-                : FeatureLevel.SHARED_STATE;
-    }
-
-    private Map<String, TimedValue> handleWrite(GlobalStateSync sync, WriteSettingsRequest request)
-            throws IOException, InterruptedException {
-        awaitConditionOrTimeout(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
-        // This throws unless all members support replicated settings.
-        node.featureLevel().use(SettingsRpcs.WRITE.featureLevel(), /* isMember= */ true);
+    private Map<String, TimedValue> handleWrite(WriteSettingsRequest request) throws IOException, InterruptedException {
         writeLock.lockInterruptibly();
         try {
             Map<String, TimedValue> values = mergeWithStored(request.changes(), request.isDirect());

@@ -161,6 +161,7 @@ final class SpareLeaderTracker implements Closeable {
         if (appliedIndex == null || !status.leader().equals(leader.name())) {
             throw new IOException(leader.name() + " does not lead");
         }
+        poller.requireLeaderLevel(leader.name(), memberStatus.capabilities());
         raftClient.setMembers(status);
         LeaderView view = new LeaderView(status, memberStatus, appliedIndex.index(), startNanos);
         boolean isSameLeader = leaderTracker.isLeader(leader.name());

@@ -8,7 +8,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.control.account.AccountIdentity.Client;
 import io.synap.server.control.account.oidc.OidcTokenVerifier;
 import io.synap.server.control.account.oidc.OidcTokenVerifier.VerifiedToken;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
@@ -444,9 +443,6 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
      */
     public String issueScopedToken(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
-        if (grants.stream().anyMatch(grant -> grant.permissions().contains(Permission.WATCH))) {
-            store.ensureMembersSupport(FeatureLevel.WATCH_GRANTS);
-        }
         if (directory.user(subject) != null
                 && !subject.equals(selfManagedAccountOf(issuer))
                 && !issuer.permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)) {

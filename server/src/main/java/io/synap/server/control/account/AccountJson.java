@@ -3,9 +3,6 @@ package io.synap.server.control.account;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
@@ -13,7 +10,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /** Converts accounts to and from the JSON records of {@link AccountStore}. Stateless. */
 final class AccountJson {
@@ -21,17 +17,6 @@ final class AccountJson {
     private static final int ELEMENTS_MAX = 100_000;
     private static final String KEY_RULES = "key_rules";
     private static final String ISSUED_UNTIL = "issued_until";
-
-    /** The feature level (cluster-wide data format version) required for grants on the replay resource. */
-    private static final int REPLAY_LEVEL = 3;
-
-    /** The feature level required for the actions {@code inspect} and {@code -@dangerous}. */
-    private static final int INSPECT_LEVEL = 5;
-
-    private static final Pattern INSPECT_LEVEL_ACTIONS = Pattern.compile(
-            "\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + PermissionGrant.DENY_DANGEROUS + ")");
-
-    private static final Pattern WATCH_ACTION = Pattern.compile("\"actions\":\\[[^]]*" + Permission.WATCH.text());
 
     private AccountJson() {}
 
@@ -43,8 +28,6 @@ final class AccountJson {
         members.put("grants", grants(user.grants()));
         members.put("created", user.createdMillis());
         if (!user.keyRules().isEmpty()) {
-            // This field needs no higher feature level: an older server ignores it and still computes the same
-            // permissions.
             members.put(KEY_RULES, user.keyRules());
         }
         return write(members);
@@ -128,24 +111,6 @@ final class AccountJson {
             grants.add(PermissionGrant.of(grant.text("resource"), grant.list("actions", ELEMENTS_MAX)));
         }
         return grants;
-    }
-
-    /**
-     * Returns the feature level needed to read this record. A text search is safe, because quotes inside the record's
-     * strings are escaped.
-     */
-    static int requiredFeatureLevel(String json) {
-        if (WATCH_ACTION.matcher(json).find()) {
-            return FeatureLevel.WATCH_GRANTS;
-        }
-        if (json.startsWith("{\"" + ISSUED_UNTIL)
-                || json.contains("\"resource\":\"" + PermissionDomain.SESSIONS.text())) {
-            return FeatureLevel.TOKEN_REVOCATIONS;
-        }
-        if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
-            return INSPECT_LEVEL;
-        }
-        return json.contains("\"resource\":\"" + PermissionDomain.REPLAY.text()) ? REPLAY_LEVEL : 1;
     }
 
     static JsonObjectReader fields(Map<String, Object> members) {

@@ -34,9 +34,6 @@ public interface AccountStore {
      */
     CompletionStage<Void> write(String name, long version, @Nullable String json);
 
-    /** @throws io.synap.protocol.error.SynapException FEATURE_NOT_READY if another member may lack this feature level */
-    default void ensureMembersSupport(int level) {}
-
     /** Calls the listener with the name of each record that changes, including changes made on other nodes. */
     void onChange(Consumer<String> listener);
 }

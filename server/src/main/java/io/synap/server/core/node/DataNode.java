@@ -184,7 +184,15 @@ public final class DataNode {
      * @throws IllegalStateException if the node cannot take this role
      */
     public void changeRole(ReplicationRole next) {
-        changeRole(next, newAccessor());
+        changeRole(next, newAccessor(), /* levelToLog= */ 0);
+    }
+
+    /**
+     * Makes the node a primary, as {@link #changeRole(ReplicationRole)} does. If its record has a lower
+     * {@linkplain FeatureLevel feature level} than this one, the node logs this one before any other write.
+     */
+    public void becomePrimary(int level) {
+        changeRole(ReplicationRole.PRIMARY, newAccessor(), featureLevel.recorded() < level ? level : 0);
     }
 
     /** As {@link #changeRole(ReplicationRole)}, but returns false instead of waiting for a long script. */
@@ -192,20 +200,26 @@ public final class DataNode {
         ShardAccessor access = newAccessor();
         access.mayBlock = false;
         try {
-            changeRole(next, access);
+            changeRole(next, access, /* levelToLog= */ 0);
             return true;
         } catch (ShardBusyException e) {
             return false;
         }
     }
 
-    private void changeRole(ReplicationRole next, ShardAccessor access) {
+    private void changeRole(ReplicationRole next, ShardAccessor access, int levelToLog) {
+        Runnable change = () -> {
+            role.set(next);
+            if (levelToLog != 0) {
+                FeatureLevel.logRecord(levelToLog, access);
+            }
+        };
         OperationWriter writer = new OperationWriter();
         try {
             long resumeSessionsOperation = next == ReplicationRole.PRIMARY
                     ? TopicOperationCodec.encode(new TopicOperation.ResumeSessions(), writer)
                     : 0;
-            access.batches().runWithAllShardsLocked(() -> role.set(next), resumeSessionsOperation);
+            access.batches().runWithAllShardsLocked(change, resumeSessionsOperation);
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);

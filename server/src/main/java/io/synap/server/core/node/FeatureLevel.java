@@ -1,11 +1,14 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.record.SystemRecordState;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.SystemRecordOperation;
 import io.synap.replication.files.FeatureLevelFile;
+import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
@@ -15,18 +18,22 @@ import org.slf4j.LoggerFactory;
  * The format version that all cluster members support, for rolling upgrades. Thread-safe.
  *
  * <p>A release that introduces operations or data that earlier releases cannot read has a higher {@link #MAX}, and uses
- * them only if {@link #allows} returns true. The leader raises the level when all members support a higher one. The
- * level is stored with the data, and never decreases.
+ * them only if {@link #allows} returns true. A node outside a cluster runs at {@link #MAX}. In a cluster, the leader
+ * raises the level when all members support a higher one. The level never decreases.
+ *
+ * <p>The level is stored twice. A system record carries it to followers and replicas, in the order of the log, and only
+ * a primary writes that record. {@link FeatureLevelFile} makes an earlier release refuse the data before it parses it.
+ * Data that began on a standalone server has only the file, so that a new server has no operation and counts as empty.
  */
 public final class FeatureLevel {
     /** The lowest level at which this release runs. Its features need no check. */
-    public static final int MIN = 9;
+    public static final int MIN = OperationType.FEATURE_LEVEL_MIN;
 
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", 9);
 
     /** The level from which a recovered shard starts an incarnation, and shard groups tell each other of it. */
-    public static final int INCARNATIONS = OperationType.INCARNATION_LEVEL;
+    public static final int INCARNATIONS = 9;
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
@@ -65,7 +72,7 @@ public final class FeatureLevel {
     public static final int SMALL_ROOM_HISTORY = 8;
 
     /** The level from which small history files are merged. */
-    public static final int HISTORY_MERGES = OperationType.HISTORY_MERGE_LEVEL;
+    public static final int HISTORY_MERGES = 9;
 
     /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
     public static final int EVICTION_POLICIES = 7;
@@ -104,13 +111,13 @@ public final class FeatureLevel {
     public static final int TOKEN_REVOCATIONS = 8;
 
     /** The level from which topics can be altered and deduplicate publishes, and compaction covers existing events. */
-    public static final int TOPIC_CHANGES = OperationType.TOPIC_CHANGES_LEVEL;
+    public static final int TOPIC_CHANGES = 8;
 
     /** The level from which a schedule can skip ticks that overlap. The jobs extension has a copy of this number. */
     public static final int SCHEDULE_OVERLAP = 9;
 
     /** The level from which queues limit deliveries across consumers, and postpone and promote messages. */
-    public static final int QUEUE_LIMITS = OperationType.QUEUE_LIMITS_LEVEL;
+    public static final int QUEUE_LIMITS = 9;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
@@ -119,13 +126,10 @@ public final class FeatureLevel {
 
     private final SystemRecordService records;
 
-    /**
-     * The highest level that {@link #use} has requested. The initial value disables automatic raises until
-     * {@link #raiseAtFirstUse} is called. Guarded by this.
-     */
-    private int requestedLevel = Integer.MAX_VALUE;
-
     private volatile int level = MIN;
+
+    /** The highest level that the listener has received, which can be below {@link #MIN}. Guarded by this. */
+    private int reportedLevel;
 
     /** The level that all members have confirmed, which the leader may use before it is committed; initially 0. */
     private volatile int confirmedLevel;
@@ -140,35 +144,22 @@ public final class FeatureLevel {
     }
 
     /**
-     * Must be called before data of this level is stored. A standalone server raises its level if necessary.
+     * Must be called before data of this level is stored.
      *
-     * @throws SynapException FEATURE_NOT_READY if this is a cluster member, and another member may not support the
-     *     level
+     * @throws SynapException FEATURE_NOT_READY if another member of the cluster may not support the level
      */
-    public void use(int requiredLevel, boolean isMember) {
-        if (allows(requiredLevel) || requiredLevel <= confirmedLevel) {
-            return;
-        }
-        if (isMember) {
+    public void use(int requiredLevel) {
+        if (!allows(requiredLevel) && requiredLevel > confirmedLevel) {
             throw new SynapException(ErrorCode.FEATURE_NOT_READY);
         }
-        synchronized (this) {
-            if (requiredLevel > Math.max(requestedLevel, level)) {
-                requestedLevel = requiredLevel;
-                raise(requiredLevel);
-            }
-        }
     }
 
-    /**
-     * Makes a standalone server raise the level only when a feature is first used. Until then, an earlier release can
-     * still open its data.
-     */
-    public synchronized void raiseAtFirstUse() {
-        requestedLevel = 0;
+    /** As {@link #use(int)}. */
+    public void use(int requiredLevel, boolean isMember) {
+        use(requiredLevel);
     }
 
-    /** Lets a leader {@link #use} a level that all members have confirmed, while its {@link #raise} is being committed. */
+    /** Lets a leader {@link #use} a level that all members have confirmed, while its record is being committed. */
     public void confirm(int supportedLevel) {
         confirmedLevel = supportedLevel;
     }
@@ -183,39 +174,62 @@ public final class FeatureLevel {
         return Math.max(level, confirmedLevel);
     }
 
-    /**
-     * Stores a higher level, which all members must support. Only the leader or a standalone server calls it. If the
-     * write fails, the requested level is reset, so that the next use retries.
-     */
+    /** The level in the system record, which an earlier release can have left below {@link #MIN}; 0 without one. */
+    public int recorded() {
+        SystemRecordState record = records.get(RECORD_NAME);
+        return record == null ? 0 : Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8));
+    }
+
+    /** Stores a higher level, which all members must support. Only the leader calls it, and repeats it after a failure. */
     public void raise(int next) {
-        records.put(RECORD_NAME, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
-                .exceptionally(failed -> {
-                    LOG.warn("the feature level stays {}: {}", level, failed.getMessage());
-                    raiseAtFirstUse();
-                    return 0L;
-                });
+        records.put(RECORD_NAME, encode(next), SystemRecordService.ANY_VERSION).exceptionally(failed -> {
+            LOG.warn("the feature level stays {}: {}", level, failed.getMessage());
+            return 0L;
+        });
+    }
+
+    /** Logs the record of a level. The accessor must have locked the record's shard. */
+    static void logRecord(int level, ShardAccessor access) {
+        Bytes name = Bytes.utf8(RECORD_NAME);
+        OperationBatch batch = new OperationBatch();
+        try {
+            batch.add(new SystemRecordOperation.Put(name, encode(level), SystemRecordOperation.ANY_VERSION));
+            access.applyControlOperation(HashSlots.shardOf(name.toArray()), batch.operation(0));
+        } finally {
+            // The operation is in the batch's memory, which is released when the batch is unreachable.
+            Reference.reachabilityFence(batch);
+        }
+    }
+
+    private static Bytes encode(int level) {
+        return Bytes.utf8(Integer.toString(level));
     }
 
     /**
-     * Starts tracking the stored level.
+     * Starts tracking the system record.
      *
-     * @param listener called with the stored level, if there is one, and with each later level before it takes effect
+     * @param listener called with each level that exceeds all earlier ones, before it takes effect
      */
     public void watch(IntConsumer listener) {
-        records.onChange(name -> {
-            if (name.equals(RECORD_NAME)) {
-                loadStoredLevel(listener);
-            }
-        });
-        loadStoredLevel(listener);
+        watch(0, listener);
     }
 
-    private void loadStoredLevel(IntConsumer listener) {
-        SystemRecordState record = records.get(RECORD_NAME);
-        if (record != null) {
-            int next = Math.max(MIN, Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8)));
+    /** As {@link #watch(IntConsumer)}, for a node that has at least this level, whatever its record says. */
+    public void watch(int initialLevel, IntConsumer listener) {
+        records.onChange(name -> {
+            if (name.equals(RECORD_NAME)) {
+                adopt(recorded(), listener);
+            }
+        });
+        adopt(Math.max(initialLevel, recorded()), listener);
+    }
+
+    /** Ignores lower levels, which arrive from old Raft entries and from primaries of release 1.2. */
+    private synchronized void adopt(int next, IntConsumer listener) {
+        if (next > reportedLevel) {
             listener.accept(next);
-            level = next;
+            reportedLevel = next;
+            level = Math.max(MIN, next);
         }
     }
 }

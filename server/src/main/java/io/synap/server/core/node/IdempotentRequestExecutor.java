@@ -73,9 +73,6 @@ public final class IdempotentRequestExecutor {
             }
             // The probe is a REMEMBER operation without a reply; it only serves to look up the request in the session.
             long probe = encodeRememberOperation(session, command, new byte[0]);
-            // If the cluster's feature level does not allow logging the reply, this refuses the request before it
-            // changes anything.
-            access.prepareOperation(probe);
             RequestStatus status = IdempotentWriteStamper.statusInLockedShard(access.shard(replyShard), probe);
             if (status != RequestStatus.NEW) {
                 session.markOutcomeRecorded();

@@ -52,9 +52,7 @@ public final class LateAttemptGuard {
      * polling clients would use up the space that is reserved for deletes.
      */
     public boolean remembersNoOps(IdempotencySequencer session) {
-        return !session.forgetsNoOps()
-                && (session.isRetry() || admission.hasDiskSpace())
-                && access.mayUseFeatureLevel(FeatureLevel.REMEMBERED_NO_OPS);
+        return !session.forgetsNoOps() && (session.isRetry() || admission.hasDiskSpace());
     }
 
     /** Remembers the operation that a locked shard has just executed, if it changed nothing. */
@@ -155,7 +153,7 @@ public final class LateAttemptGuard {
                 throw new SynapException(
                         ErrorCode.SESSION_NUMBER_PASSED, "a later attempt of this request has already arrived");
             }
-            if (!attempt.isFirst() && access.mayUseFeatureLevel(FeatureLevel.REMEMBERED_NO_OPS)) {
+            if (!attempt.isFirst()) {
                 raiseFence(shard, attempt);
             }
         }
@@ -191,7 +189,6 @@ public final class LateAttemptGuard {
      */
     private void applyAndLog(Shard shard, long rememberOperation) {
         node.requireWritableRole();
-        access.requireOrRaiseFeatureLevel(rememberOperation);
         try {
             shard.apply(rememberOperation, access.now(), outcome, OperationResultSink.NONE);
             shard.selectDatabase(access.database());

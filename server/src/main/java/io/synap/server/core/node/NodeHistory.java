@@ -216,18 +216,9 @@ public final class NodeHistory {
         return merger;
     }
 
-    /** Whether all members have a feature level. A standalone server raises its level on first use. */
-    boolean mayUseFeatureLevel(int level) {
-        return node.leaderTracker() == null || node.featureLevel().allows(level);
-    }
-
     /** Whether a room can get the setting {@code memory_bytes}. */
     public boolean isAvailable() {
-        return store != null && (node.leaderTracker() == null || featureLevelAllowsHistory());
-    }
-
-    private boolean featureLevelAllowsHistory() {
-        return node.featureLevel().inUse() >= FeatureLevel.HISTORY;
+        return store != null;
     }
 
     /** Whether a room has sealed events, or events to seal. */
@@ -250,14 +241,14 @@ public final class NodeHistory {
      * Validates the requested settings of a room, and returns the settings to store.
      *
      * @param current the room's settings before the request
-     * @throws SynapException NOT_SUPPORTED without persistence; INVALID_ARGUMENT with compaction; FEATURE_NOT_READY
+     * @throws SynapException NOT_SUPPORTED without persistence; INVALID_ARGUMENT with compaction
      */
     public Settings validateAndNormalizeSettings(Settings requested, StreamRoom.Config current) {
         Long memoryBytes = requested.memoryBytes();
         Boolean compacted = requested.compacted();
         // A null setting keeps the current value, and a memory_bytes of 0 disables tiered storage.
         if ((memoryBytes == null ? current.memoryBytes() : memoryBytes) == 0) {
-            // Omit a redundant memory_bytes of 0, so that it does not raise the feature level.
+            // A redundant memory_bytes of 0 is not stored.
             return current.memoryBytes() != 0
                     ? requested
                     : new Settings(requested.eventsMax(), requested.bytesMax(), requested.ageMillisMax(), compacted);
@@ -271,7 +262,6 @@ public final class NodeHistory {
                     ErrorCode.INVALID_ARGUMENT,
                     "memory_bytes and compaction by key exclude each other; a compacted room stays in memory");
         }
-        node.featureLevel().use(FeatureLevel.HISTORY, node.leaderTracker() != null);
         return requested;
     }
 

@@ -119,9 +119,10 @@ public final class RedisDatabaseService {
     }
 
     /**
-     * Swaps two databases. Internal rooms, and rooms that exclusive consumer groups read, are not moved.
+     * Swaps two databases. Internal rooms and topic partitions are no keys, so they stay in database 0.
      *
-     * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms
+     * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms;
+     *     INVALID_ARGUMENT if an exclusive consumer group reads a room that would move
      */
     public void swap(int first, int second, EffectivePermissions permissions) {
         access.requireCanLogWrite();
@@ -151,7 +152,12 @@ public final class RedisDatabaseService {
         // Only database 0 has rooms that must stay in place.
         for (Shard shard : first == 0 || second == 0 ? shards : List.<Shard>of()) {
             excludedRooms.addAll(node.internalRooms().roomsIn(shard));
-            excludedRooms.addAll(shard.topics().consumedRoomNames());
+            for (Bytes room : shard.topics().consumedRoomNames()) {
+                if (!node.internalRooms().contains(0, room.toArray())) {
+                    throw new SynapException(
+                            ErrorCode.INVALID_ARGUMENT, "exclusive groups read a room of database 0; delete them first");
+                }
+            }
         }
         Map<Integer, List<Bytes>> byShard =
                 excludedRooms.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
@@ -168,7 +174,6 @@ public final class RedisDatabaseService {
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, first);
-            access.requireOrRaiseFeatureLevel(operation);
             var _ = access.batches().applyToAll(operation, 1L << shard.index());
         }
     }

@@ -43,9 +43,6 @@ import org.jspecify.annotations.Nullable;
  * of shards as bit masks.
  */
 public final class RoomKeyspaceAdapter {
-    /** The feature level from which a room removal can carry a keyspace event type. */
-    private static final int KEYSPACE_EVENT_FEATURE_LEVEL = 2;
-
     private final DataNode node;
     private final ShardAccessor access;
     private final OperationBatch batch = new OperationBatch();
@@ -294,7 +291,6 @@ public final class RoomKeyspaceAdapter {
 
     private OperationOutcome writeInSameDatabase(long original, int index, long operation) {
         EncodedOperation.setDatabase(operation, EncodedOperation.database(original));
-        access.requireOrRaiseFeatureLevel(operation);
         return access.writeWithoutAdmission(index, operation, ShardAccessor.noSink());
     }
 
@@ -348,7 +344,7 @@ public final class RoomKeyspaceAdapter {
         for (StreamRoom room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
             EncodedOperation.setDatabase(operation, room.database());
-            if (event != null && access.mayUseFeatureLevel(KEYSPACE_EVENT_FEATURE_LEVEL)) {
+            if (event != null) {
                 event.writeTo(operation);
             }
             batch.add(operation);

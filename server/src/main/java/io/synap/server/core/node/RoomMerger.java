@@ -52,21 +52,13 @@ public final class RoomMerger {
         return mergedBytes.sum();
     }
 
-    /**
-     * Returns the bit set of the served shards that may have a merge; 0 without the feature level or disk space. A
-     * standalone server raises its level only for a tight file index, because earlier releases then refuse its data.
-     */
+    /** Returns the bit set of the served shards that may have a merge; 0 without disk space. */
     public long dueShards() {
         long shards = shardsWithCandidates(HistoryMergePolicy.EAGER);
-        if (shards == 0 || !history.mayUseFeatureLevel(FeatureLevel.HISTORY_MERGES) || !history.hasDiskSpace()) {
+        if (shards == 0 || !history.hasDiskSpace()) {
             return 0;
         }
-        if (isFileIndexTight()) {
-            return shards;
-        }
-        return node.featureLevel().allows(FeatureLevel.HISTORY_MERGES)
-                ? shardsWithCandidates(HistoryMergePolicy.LAZY)
-                : 0;
+        return isFileIndexTight() ? shards : shardsWithCandidates(HistoryMergePolicy.LAZY);
     }
 
     private long shardsWithCandidates(HistoryMergePolicy policy) {

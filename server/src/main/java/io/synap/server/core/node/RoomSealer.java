@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
  */
 public final class RoomSealer {
-    /** The minimum size of a small file while such files cannot be merged. */
-    private static final long UNMERGED_FILE_BYTES_MIN = 4 << 10;
-
     /** Small rooms keep a sixteenth of the memory. With less, their files would be too small to be worth an outline. */
     private static final int SMALL_ROOMS_MEMORY_DIVISOR = 16;
 
@@ -87,7 +84,7 @@ public final class RoomSealer {
     boolean hasCandidate(long shards) {
         int index = shardWithLargestRoom(shards);
         long sizeClass = index < 0 ? 0 : historyOf(index).highestSizeClass();
-        return sizeClass >= SealCandidates.REGULAR_FILE_CLASS || (sizeClass > 0 && allowsSmallFile(sizeClass));
+        return sizeClass >= SealCandidates.REGULAR_FILE_CLASS || (sizeClass > 0 && allowsSmallFile());
     }
 
     /**
@@ -117,7 +114,7 @@ public final class RoomSealer {
         return executeSeal(
                 shard,
                 room,
-                regular == null && allowsSmallFile(room.unsealedBytes()) ? rooms.wholeRoomSeal(room, fileId) : regular,
+                regular == null && allowsSmallFile() ? rooms.wholeRoomSeal(room, fileId) : regular,
                 access);
     }
 
@@ -136,12 +133,8 @@ public final class RoomSealer {
         return largest;
     }
 
-    /** Whether a room of this size, which does not fill a regular file, may be sealed whole. */
-    private boolean allowsSmallFile(long roomBytes) {
-        if (!history.mayUseFeatureLevel(
-                roomBytes < UNMERGED_FILE_BYTES_MIN ? FeatureLevel.HISTORY_MERGES : FeatureLevel.SMALL_ROOM_HISTORY)) {
-            return false;
-        }
+    /** Whether a room that does not fill a regular file may be sealed whole. */
+    private boolean allowsSmallFile() {
         DiskHistoryFileStore store = Objects.requireNonNull(history.store());
         long files = 0;
         long bytes = 0;
@@ -242,7 +235,6 @@ public final class RoomSealer {
         try {
             long encoded = StreamOperationCodec.write(operation, writer);
             EncodedOperation.setDatabase(encoded, database);
-            access.requireOrRaiseFeatureLevel(encoded);
             long before = shard.sequence();
             access.applyControlOperation(shard.index(), encoded);
             return shard.sequence() != before;

@@ -217,7 +217,7 @@ public final class ShardAccessor {
         if (transaction.hasEarlierCommandWritten() && canExceedValueLimit(operation)) {
             EncodedOperation.allowOvershoot(operation);
         }
-        requireOrRaiseFeatureLevel(operation);
+        node.featureLevel().use(EncodedOperation.featureLevel(operation));
     }
 
     private boolean canExceedValueLimit(long operation) {
@@ -246,21 +246,14 @@ public final class ShardAccessor {
         }
     }
 
-    /**
-     * Whether operations of this feature level (data format version) may be written. Always true on a standalone
-     * server, which raises its level on first use.
-     */
+    /** Whether operations of this feature level (data format version) may be written. */
     public boolean mayUseFeatureLevel(int level) {
-        return node.leaderTracker() == null || node.featureLevel().allows(level);
+        return node.featureLevel().allows(level);
     }
 
     /** Whether the stored feature level has reached this one. */
     public boolean hasFeatureLevel(int level) {
         return node.featureLevel().allows(level);
-    }
-
-    void requireOrRaiseFeatureLevel(long operation) {
-        node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leaderTracker() != null);
     }
 
     /** The time of the current batch on the engine's monotonic clock, see {@link NodeClock}. */
@@ -1125,7 +1118,7 @@ public final class ShardAccessor {
         admission.usesAuditReserve = true;
     }
 
-    /** Applies and logs a migration or seal operation. This accessor must have locked the shard. */
+    /** Applies and logs a control operation, such as a migration step or a seal. This accessor must have locked the shard. */
     public void applyControlOperation(int index, long operation) {
         node.requireWritableRole();
         Shard shard = node.shard(index);

@@ -62,15 +62,6 @@ public final class TransactionDryRun implements AutoCloseable {
 
     private static final Set<String> QUEUE_PUBLISHES = Set.of("QPUBLISH", "QMPUBLISH");
 
-    /** Besides QCREATE, the commands that can fail with FEATURE_NOT_READY below {@link FeatureLevel#QUEUE_LIMITS}. */
-    private static final Set<String> QUEUE_LIMIT_COMMANDS = Set.of("QNACK", "QPROMOTE");
-
-    /**
-     * The feature level (cluster-wide format version) that collections and numbered databases need. Below it, any
-     * command may fail with FEATURE_NOT_READY.
-     */
-    private static final int COLLECTIONS_LEVEL = 2;
-
     /** Once this many names have been changed, every command counts as dependent. */
     private static final int CHANGED_NAMES_MAX = 65_536;
 
@@ -160,10 +151,7 @@ public final class TransactionDryRun implements AutoCloseable {
         return isLarge
                 || addsMessages
                 || LIMIT_PRONE_COMMANDS.contains(command.redisName())
-                || (readsEvents && access.history().isUsed())
-                || !access.mayUseFeatureLevel(COLLECTIONS_LEVEL)
-                || (!access.mayUseFeatureLevel(FeatureLevel.QUEUE_LIMITS)
-                        && QUEUE_LIMIT_COMMANDS.contains(command.redisName()));
+                || (readsEvents && access.history().isUsed());
     }
 
     /** Whether a command also needs a check if one of its keys is a room, because the client may not change every room. */

@@ -6,7 +6,6 @@ import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
@@ -84,7 +83,6 @@ class SealingFailoverTest {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             for (int events = 4; events <= 12; events += 4) {
                 TestServer leader = cluster.member(cluster.leader());
-                Eventually.until(() -> leader.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
                 long mergesBefore = leader.node().history().merger().merges();
                 try (RespClient client = new RespClient(leader.respPort())) {
                     assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
@@ -109,35 +107,6 @@ class SealingFailoverTest {
         }
     }
 
-    @Test
-    @Tag("nightly")
-    void leaderWithFullMemoryMergesOnlyOnceAllMembersHaveTheFeatureLevel() throws Exception {
-        try (ThreeVoterCluster cluster =
-                new ThreeVoterCluster(folder, "memory.max=16mb", "memory.messages_percent_max=1")) {
-            TestServer leader = cluster.member(cluster.leader());
-            FeatureLevel level = leader.node().featureLevel();
-            Eventually.until(() -> level.allows(FeatureLevel.MAX));
-            // The stopped member holds the level back.
-            String stopped = cluster.followers().getFirst();
-            assertThat(cluster.stop(stopped)).isTrue();
-            level.confirm(FeatureLevel.SMALL_ROOM_HISTORY);
-            level.raise(FeatureLevel.SMALL_ROOM_HISTORY);
-            Eventually.until(() -> level.get() == FeatureLevel.SMALL_ROOM_HISTORY);
-
-            try (RespClient client = new RespClient(leader.respPort())) {
-                assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
-                sealSmallFiles(leader.node(), client, 0, 250);
-                assertThat(leader.node().history().merger().dueShards()).isZero();
-                assertThat(leader.node().engine().historyFiles()).hasSize(250);
-
-                cluster.start(stopped);
-
-                Eventually.until(() -> leader.node().engine().historyFiles().size() < 20);
-                assertThat(client.call("XRANGE", "r", "-", "+")).isEqualTo(smallEvents(250));
-            }
-        }
-    }
-
     private static void sealSmallFiles(DataNode node, RespClient client, int from, int to) throws IOException {
         for (int number = from; number < to; number++) {
             assertThat(client.call("XADD", "r", number + "-1", "v", "event " + number))
@@ -157,7 +126,6 @@ class SealingFailoverTest {
     void streamEventsLeftInMemoryByOldLeaderAreMovedToDiskOnAllMembers() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String first = cluster.leader();
-            Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));
             ThreeVoterCluster.VOTERS.forEach(each -> fillDisk(cluster.node(each)));
             var _ = cluster.request(first, "PUT", "/streams/r", "{}").join();
             for (int i = 0; i < 4; i++) {

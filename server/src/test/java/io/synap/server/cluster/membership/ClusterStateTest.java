@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
@@ -52,10 +51,10 @@ class ClusterStateTest {
         startNext();
         startNext();
         startNext();
-        Eventually.until(() -> members.stream().allMatch(each -> level(each).allows(FeatureLevel.MAX)));
+        Eventually.until(() -> members.stream().allMatch(each -> each.node().featureLevel().recorded() > 0));
         members.removeLast().close();
         TestServer follower = members.get(1 - members.indexOf(leader()));
-        aChangeWaitsForTheFeatureLevel(follower);
+        aChangeReachesAMemberThatWasDown(follower);
         onlyReplicatedSettingsReachTheLeader(follower);
         aReloadCommitsOnlyEditedValues(follower);
         aTransactionCommitsItsChangeAfterwards();
@@ -63,26 +62,13 @@ class ClusterStateTest {
         tokensAndSettingsSurviveALeaderChangeAndARestart();
     }
 
-    private void aChangeWaitsForTheFeatureLevel(TestServer follower) throws IOException {
-        // The missing member holds the level back.
-        level(leader()).confirm(3);
-        level(leader()).raise(3);
-        Eventually.until(() -> members.stream().allMatch(each -> level(each).get() == 3));
-        assertThat(follower.redis("CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
+    private void aChangeReachesAMemberThatWasDown(TestServer follower) throws IOException {
+        Eventually.untilAskingRarely(() -> "OK".equals(follower.redis("CONFIG", "SET", "timeout", "700")));
         assertSetting(follower, "timeout", "700");
-        assertSetting(leader(), "timeout", "0");
-        Eventually.untilAskingRarely(
-                () -> follower.ask("POST /api/v1/projects {\"id\":\"shop\"}").has("id"));
-        assertThat(createChannel(follower, "slack", "{}")).contains("FEATURE_NOT_READY");
-        assertThat(createChannel(follower, "webhook", "{\"a\":\"b\"}")).contains("FEATURE_NOT_READY");
-        assertThat(createChannel(follower, "webhook", "{}")).contains("created_ms");
+        assertSetting(leader(), "timeout", "700");
 
-        // Each member has the later value of one setting, so the order of their commits does not matter.
-        leader().redis("CONFIG", "SET", "timeout", "750", EVENTS, "Kg");
-        follower.redis("CONFIG", "SET", EVENTS, "KA");
         startNext();
-        awaitOnAll("timeout", "750");
-        awaitOnAll(EVENTS, "AK");
+        awaitOnAll("timeout", "700");
     }
 
     private void onlyReplicatedSettingsReachTheLeader(TestServer follower) {
@@ -154,14 +140,6 @@ class ClusterStateTest {
                 .contains("\"value\":\"KEA\",\"source\":\"cluster\"");
     }
 
-    /** No rule uses the channel, so its URL is never called. */
-    private static String createChannel(TestServer member, String type, String headers) {
-        return member.ask(
-                        "POST /api/v1/projects/shop/alerts/channels {\"id\":\"c\",\"type\":\"%s\",\"headers\":%s,\"url\":\"http://127.0.0.1:%d\"}"
-                                .formatted(type, headers, member.httpPort()))
-                .toString();
-    }
-
     private void startNext() throws IOException {
         members.add(start(members.size()));
     }
@@ -178,7 +156,6 @@ class ClusterStateTest {
                         "http.port=0",
                         "resp.port=0",
                         "replication.port=0",
-                        "logs.webhook_hosts=[127.0.0.1]",
                         "cluster.enabled=true",
                         "cluster.node=n" + number,
                         "cluster.spare=" + spare,
@@ -193,10 +170,6 @@ class ClusterStateTest {
     private TestServer leader() {
         Eventually.until(() -> members.stream().anyMatch(ClusterStateTest::leads));
         return members.stream().filter(ClusterStateTest::leads).findFirst().orElseThrow();
-    }
-
-    private static FeatureLevel level(TestServer member) {
-        return member.node().featureLevel();
     }
 
     private static boolean leads(TestServer member) {

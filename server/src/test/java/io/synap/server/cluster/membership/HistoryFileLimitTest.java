@@ -8,7 +8,6 @@ import io.synap.replication.raft.RaftProvider;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.NodeHistory;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.lifecycle.ServerInternals;
@@ -90,7 +89,6 @@ final class HistoryFileLimitTest {
                         new RespClient(cluster.member(cluster.leader()).respPort())) {
             TestServer leader = cluster.member(cluster.leader());
             TestServer follower = cluster.member(cluster.followers().getFirst());
-            Eventually.until(() -> leader.node().featureLevel().allows(FeatureLevel.MAX));
             assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
             sealRooms(leader, client, 2 * FILES_MAX);
             awaitFiles(follower, 2 * FILES_MAX);

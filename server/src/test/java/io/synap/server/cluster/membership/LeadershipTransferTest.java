@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -125,8 +124,6 @@ class LeadershipTransferTest {
     @Test
     @Order(1)
     void newClusterSupportsTheNewestFeaturesRightAfterItsFirstElection() throws IOException {
-        // A client needs longer to connect than the level takes to commit.
-        node(awaitLeader()).featureLevel().use(FeatureLevel.MAX, true);
         assertThat(call(awaitLeader(), "HSET hash field value")).isEqualTo("1");
         for (String name : followersOf(awaitLeader())) {
             Objects.requireNonNull(node(name).leaderTracker()).links().fence().join();

@@ -12,7 +12,6 @@ import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.extension.command.Grantor;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.PermissionGrant;
@@ -114,7 +113,7 @@ class TokenRenewalTest {
     @Tag("nightly")
     void renewalAndDisconnectReachFollowersAndOtherShardGroups(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
-            Eventually.until(() -> cluster.node(cluster.leader()).featureLevel().allows(FeatureLevel.MAX));
+            var _ = cluster.leader();
             try (TestServer other = cluster.addGroupWith("far")) {
                 TestServer leader = cluster.member(cluster.leader());
                 TestServer follower = cluster.member(cluster.followers().getFirst());

@@ -4,17 +4,11 @@ import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
 import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.RedisCommandFlag;
-import io.synap.server.DelayedQuorum;
-import io.synap.server.Eventually;
-import io.synap.server.control.account.AccountFixture;
-import io.synap.server.control.account.AccountWriter;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -176,20 +170,9 @@ final class WatchPermissionTest {
     }
 
     @Test
-    void readKeepsItsStoredFormAndWatchRaisesTheFeatureLevel() {
+    void readKeepsItsStoredFormAndIncludesWatch() {
         assertThat(grants("*", "*").getFirst().actions()).containsExactly("read", "write", "configure", "admin");
         assertThat(grants("stream", "read", "watch")).isEqualTo(grants("stream", "read"));
         assertThatThrownBy(() -> grants("admin", "watch")).hasMessageContaining("watch is only for");
-
-        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
-        assertThat(server.node().featureLevel().get()).isLessThan(FeatureLevel.WATCH_GRANTS);
-        server.accounts()
-                .writer()
-                .createKey(
-                        AccountFixture.TEST,
-                        new AccountWriter.NewKey("key", "", grants("stream", "watch"), List.of(), 0))
-                .toCompletableFuture()
-                .join();
-        Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.WATCH_GRANTS));
     }
 }

@@ -1,15 +1,12 @@
 package io.synap.server.core.tiering;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.raft.RaftProvider;
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.NodeHistory;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.lifecycle.ServerInternals;
@@ -77,7 +74,6 @@ class HistoryMergingTest {
             for (int room = 0; room < ROOMS; room++) {
                 assertIsComplete(server.redis, room);
             }
-            assertThat(server.node().featureLevel().get()).isEqualTo(FeatureLevel.HISTORY_MERGES);
         }
     }
 
@@ -103,7 +99,7 @@ class HistoryMergingTest {
         }
     }
 
-    /** A server that starts with its memory full of small files, as one of an earlier release can. */
+    /** A server that starts with its memory full of small files, as old data can have them. */
     @Test
     void writeWaitsForMergesInsteadOfBeingRefused() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=1")) {
@@ -123,31 +119,12 @@ class HistoryMergingTest {
         }
     }
 
-    /** An earlier release can open the data until the level is raised. */
     @Test
-    void singleServerKeepsItsFeatureLevelWhileItsFilesTakeLittleMemory() throws IOException {
-        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
+    void smallFilesAreMergedWhileTheyTakeLittleMemory() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb")) {
             sealSmallFiles(server, "r", 40);
 
-            assertThat(server.node().history().merger().dueShards()).isZero();
-            assertThat(server.node().engine().historyFiles()).hasSize(40);
-            assertThat(server.node().featureLevel().get()).isEqualTo(FeatureLevel.SMALL_ROOM_HISTORY);
-
-            server.node().featureLevel().raise(FeatureLevel.HISTORY_MERGES);
             Eventually.until(() -> server.node().engine().historyFiles().size() < 10);
-        }
-    }
-
-    /** The outlines never reach half of the memory, because a room without history has most of it. */
-    @Test
-    void singleServerRaisesItsFeatureLevelBeforeFilesFillTheMemoryThatIsLeft() throws IOException {
-        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=2")) {
-            server.append("other", 0, 13);
-
-            sealSmallFiles(server, "r", 300);
-
-            Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
         }
     }
 
@@ -155,13 +132,14 @@ class HistoryMergingTest {
     void filesThatACopyInAnotherShardSharesAreNotMergedWhileMemoryIsPlentiful() throws IOException {
         assertThat(TestCluster.shardOf("copy")).isNotEqualTo(TestCluster.shardOf("r"));
         try (HistoryServer server = new HistoryServer(data)) {
+            // No merge starts before the copy.
+            server.store().setQuorumLacksSpace(true);
             sealSmallFiles(server, "r", 4);
             assertThat(server.redis.call("COPY", "r", "copy")).isEqualTo(1L);
             Set<HistoryFileId> shared = server.node().engine().historyFiles().keySet();
             assertThat(shared).hasSize(4);
 
-            server.node().featureLevel().raise(FeatureLevel.HISTORY_MERGES);
-            Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.HISTORY_MERGES));
+            server.store().setQuorumLacksSpace(false);
             Eventually.until(() -> server.node().history().merger().dueShards() == 0);
 
             assertThat(server.node().engine().historyFiles().keySet()).isEqualTo(shared);
@@ -207,7 +185,6 @@ class HistoryMergingTest {
     @Test
     void missingFileIsNotMergedAndCanBeRestored(@TempDir Path backup) throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
-            server.node().featureLevel().use(FeatureLevel.HISTORY_MERGES, /* isMember= */ false);
             server.append("r", 0, 1);
             SmallSealedRooms.sealWhole(server.node(), "r");
             HistoryFileId first =

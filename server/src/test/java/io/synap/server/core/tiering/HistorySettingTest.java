@@ -2,17 +2,13 @@ package io.synap.server.core.tiering;
 
 import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomSettings;
-import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,24 +68,13 @@ class HistorySettingTest {
     }
 
     @Test
-    void enablingTieredStorageOnAStreamPreventsDowngradeToOlderServerVersions() throws IOException {
-        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
+    void roomWithZeroMemoryBytesHasNoHistorySettings() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             JsonNode plain = server.http
                     .send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":0}}")
                     .ok();
             assertThat(plain.toString()).doesNotContain("memory_bytes", "sealed_bytes");
-            server.append("r", 0, 2);
         }
-        FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data);
-
-        try (HistoryServer server = new HistoryServer(data)) {
-            assertThat(server.rooms().getOrCreate("r", RoomSettings.unchanged(), MB))
-                    .isFalse();
-        }
-
-        assertThatThrownBy(() -> FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data))
-                .hasMessageContaining("feature level " + FeatureLevel.HISTORY);
     }
 
     @Test

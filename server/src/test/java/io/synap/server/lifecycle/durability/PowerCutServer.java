@@ -52,8 +52,8 @@ final class PowerCutServer implements AutoCloseable {
 
     private static final Set<CommandSpec> EXTENSION_COMMANDS = Set.copyOf(ExtensionRegistry.commands());
 
-    /** The server writes these in the background: the audit log, completion events, and the feature level at its first use. */
-    private static final List<String> BACKGROUND_NAMES = List.of("synap-audit", "request_", "user_", "feature-level");
+    /** The server writes these in the background: the audit log and completion events. */
+    private static final List<String> BACKGROUND_NAMES = List.of("synap-audit", "request_", "user_");
 
     /** The worker of API monitoring stores these at a fixed time after an earlier request, so they can recur in every attempt. */
     private static final String OPEN_WINDOWS = ReservedNames.PREFIX + "open-windows:";

@@ -171,7 +171,6 @@ class FeatureMatrixTest {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.FAILOVER);
                 ThreeVoterCluster cluster = new ThreeVoterCluster(folder, NOTIFICATIONS)) {
             String first = cluster.leader();
-            Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.MAX));
             String survivor = cluster.followers().getFirst();
             MatrixClient client = matrix.client(cluster.member(survivor));
             matrix.create(client);

@@ -3,9 +3,7 @@ package io.synap.server.lifecycle.matrix;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.CommandSpec;
-import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.matrix.MatrixRow.Part;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
@@ -151,7 +149,7 @@ class TopologyMatrixTest {
     }
 
     private static List<TestServer> followers(ThreeVoterCluster cluster) {
-        Eventually.until(() -> cluster.node(cluster.leader()).featureLevel().allows(FeatureLevel.MAX));
+        var _ = cluster.leader();
         return cluster.followers().stream().map(cluster::member).toList();
     }
 

@@ -3,17 +3,17 @@ package io.synap.server.process.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FeatureLevelFile;
 import io.synap.server.Eventually;
-import io.synap.server.TestPorts;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.process.ClusterProcesses;
-import io.synap.server.process.ServerProcess;
-import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -21,11 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of different versions and with different limits: this version, and one that understands only the first feature level. */
+/** Members of different versions and with different limits: this version, and a simulated one with the next feature level. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ClusterUpgradeTest {
-    private static final List<String> EARLIER = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=1");
+    private static final int NEXT_LEVEL = FeatureLevel.MAX + 1;
+    private static final List<String> LATER = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=" + NEXT_LEVEL);
 
     @TempDir
     Path folder;
@@ -33,8 +34,8 @@ class ClusterUpgradeTest {
     private ClusterProcesses members;
 
     @BeforeEach
-    void start() throws IOException {
-        members = new ClusterProcesses(folder, EARLIER);
+    void create() {
+        members = ClusterProcesses.unstarted(folder);
     }
 
     @AfterEach
@@ -44,7 +45,7 @@ class ClusterUpgradeTest {
 
     private void upgrade(int member) {
         members.get(member).stop();
-        members.start(member);
+        members.start(member, LATER);
         String value = "upgraded " + member;
         members.write("upgraded", value);
         members.awaitOnAll("upgraded", value);
@@ -55,106 +56,57 @@ class ClusterUpgradeTest {
     }
 
     @Test
-    void newFeaturesAreEnabledOnlyAfterAllMembersAreUpgraded() throws Exception {
+    void featureLevelRisesOnlyAfterAllMembersAreUpgraded() throws Exception {
+        members.startAll();
         members.write("a", "1");
         upgrade(0);
         upgrade(1);
-        Eventually.until(() -> shows(0, "\"understands\":" + FeatureLevel.MAX) && shows(0, "\"understands\":1"));
-        assertThat(members.status(0)).contains("\"feature_level\":1");
-        assertThat(members.call(0, "HSET", "h", "f", "v")).asString().contains("TRYAGAIN");
-        assertThat(members.call(0, "SCREATE", "r", "MEMORYBYTES", "1"))
-                .asString()
-                .contains("TRYAGAIN");
+        Eventually.until(() -> shows(0, "\"understands\":" + NEXT_LEVEL) && shows(0, "\"understands\":" + FeatureLevel.MAX));
+        assertThat(members.status(0)).contains("\"feature_level\":" + FeatureLevel.MAX);
+        assertThat(storedLevel(0)).isEqualTo(FeatureLevel.MAX);
+
         upgrade(2);
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int member = i;
-            Eventually.until(() -> shows(member, "\"feature_level\":" + FeatureLevel.MAX));
+            Eventually.untilAskingRarely(() -> storedLevel(member) == NEXT_LEVEL);
         }
+        assertThat(members.status(0)).contains("\"feature_level\":" + NEXT_LEVEL);
 
-        Eventually.until(() -> "1".equals(String.valueOf(members.call(0, "HSET", "h", "f", "v"))));
-
-        // The level is part of the data. It arrives there after the others have it.
-        Eventually.until(() -> Files.exists(members.data(2).resolve("FEATURE_LEVEL")));
         members.get(2).kill();
-        assertThatThrownBy(() -> members.start(2, EARLIER))
-                .hasMessageContaining(
-                        "the data has feature level " + FeatureLevel.MAX + ", and this version understands up to 1");
+        assertThatThrownBy(() -> members.start(2))
+                .hasMessageContaining("the data has feature level " + NEXT_LEVEL
+                        + ", and this version understands up to " + FeatureLevel.MAX);
         // Neither can the earlier version join.
-        members.start(ClusterProcesses.COUNT, EARLIER);
+        members.start(ClusterProcesses.COUNT);
         assertThat(members.get(ClusterProcesses.COUNT).process().waitFor(60, TimeUnit.SECONDS))
                 .isTrue();
-        assertThat(members.get(ClusterProcesses.COUNT).log())
-                .contains("the cluster has feature level " + FeatureLevel.MAX);
+        assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level " + NEXT_LEVEL);
         upgrade(2);
     }
 
     @Test
     @Tag("nightly")
-    void evictionPolicyChangeIsNotReplicatedWhileMembersRunAVersionTooOldForIt() {
-        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
-            members.get(i).kill();
-            members.start(i, List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=6"));
-        }
-        int leader = members.write("a", "1");
-        Eventually.untilAskingRarely(() -> shows(leader, "\"feature_level\":6"));
+    void newClusterBeginsAtTheHighestLevelOfItsMembers() {
+        IntStream.range(0, ClusterProcesses.COUNT).parallel().forEach(member -> members.start(member, LATER));
 
-        assertThat(members.call(leader, "CONFIG", "SET", "maxmemory-policy", "volatile-lru"))
-                .isEqualTo("OK");
-
-        members.write("a", "2");
-        members.awaitOnAll("a", "2");
-        assertThat(members.callItself((leader + 1) % ClusterProcesses.COUNT, "CONFIG", "GET", "maxmemory-policy"))
-                .isEqualTo(List.of("maxmemory-policy", "noeviction"));
-    }
-
-    /** A leader below level 9 does not report the writes that it loses, so a later write must not bypass it. */
-    @Test
-    @Tag("nightly")
-    void followerReachesAnotherGroupOnlyThroughItsLeaderBelowTheLevelOfDirectRoutes() {
-        List<String> levelEight = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=8");
-        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
-            members.get(i).kill();
-            members.start(i, levelEight, "cluster.reads=member");
-        }
-        String otherGroup = "m1@127.0.0.1:" + TestPorts.free();
-        try (ServerProcess _ = ServerProcess.start(
-                levelEight,
-                folder.resolve("m1"),
-                "cluster.enabled=true",
-                "cluster.node=m1",
-                "cluster.nodes=[" + otherGroup + "]")) {
-            int leader = members.write("a", "1");
-            int follower = (leader + 1) % ClusterProcesses.COUNT;
-            Eventually.untilAskingRarely(() -> shows(follower, "\"feature_level\":8"));
-            postUntilAccepted(leader, "/cluster/add-group", "{\"nodes\":\"" + otherGroup + "\"}");
-            postUntilAccepted(leader, "/cluster/move", "{\"shard\":" + TestCluster.shardOf("far") + ",\"group\":2}");
-            String write = "{\"key\":\"far\",\"value\":\"1\"}";
-            postUntilAccepted(follower, "/kv/set", write);
-            members.awaitOnAll("a", "1");
-
-            members.get(leader).kill();
-            members.get((leader + 2) % ClusterProcesses.COUNT).kill();
-
-            assertThat(members.http(follower, "POST", "/kv/set", write)).startsWith("503 ");
-        }
-    }
-
-    private void postUntilAccepted(int member, String path, String body) {
-        Eventually.untilAskingRarely(
-                () -> members.http(member, "POST", path, body).startsWith("200 "));
-    }
-
-    @Test
-    @Tag("nightly")
-    void clockCorrectionIsRefusedBelowItsFeatureLevel() {
         int leader = members.write("a", "1");
 
-        assertThat(members.http(leader, "POST", "/cluster/correct-clock", "{}")).contains("FEATURE_NOT_READY");
+        Eventually.untilAskingRarely(() -> storedLevel(leader) == NEXT_LEVEL);
+        assertThat(members.logs()).doesNotContain("all members understand feature level");
+    }
+
+    private int storedLevel(int member) {
+        try {
+            return FeatureLevelFile.readIfPresent(new DiskFileStore(), members.data(member));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Test
     @Tag("nightly")
     void followerReplicatesAllDataEvenIfItExceedsTheFollowersOwnSizeLimits() {
+        members.startAll();
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;
         members.get(other).stop();
