@@ -104,12 +104,18 @@ public final class ClusterAdmin {
             Map<String, MemberCapabilities> capabilities,
             Map<String, MemberStatus> responses,
             Map<String, FullSyncProgress> fullSyncs) {
-        /** Returns the highest feature level (cluster-wide format version) that any member reports as active. */
+        /**
+         * Returns the feature level (cluster-wide format version) of the leader, or without one the highest of any
+         * member. A leader of release 1.2 can be below the level at which the other members run.
+         */
         public int featureLevel() {
-            return capabilities.values().stream()
-                    .mapToInt(MemberCapabilities::level)
-                    .max()
-                    .orElse(FeatureLevel.MIN);
+            MemberCapabilities leader = capabilities.get(status.leader());
+            return leader != null
+                    ? leader.level()
+                    : capabilities.values().stream()
+                            .mapToInt(MemberCapabilities::level)
+                            .max()
+                            .orElse(FeatureLevel.MIN);
         }
 
         /** The limits of a member that differ from those of the leader. */
