@@ -77,6 +77,7 @@ class FeatureLevelTest {
     void newServerHasTheHighestLevelAndStillCountsAsEmpty() throws IOException {
         try (TestServer server = start("new")) {
             assertThat(fileLevel("new")).isEqualTo(FeatureLevel.MAX);
+            assertThat(server.storage().operations()).isZero();
             assertThatThrownBy(() -> server.node().featureLevel().use(NEXT_LEVEL))
                     .isInstanceOfSatisfying(
                             SynapException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.FEATURE_NOT_READY));
