@@ -155,7 +155,8 @@ public final class RedisDatabaseService {
             for (Bytes room : shard.topics().consumedRoomNames()) {
                 if (!node.internalRooms().contains(0, room.toArray())) {
                     throw new SynapException(
-                            ErrorCode.INVALID_ARGUMENT, "exclusive groups read a room of database 0; delete them first");
+                            ErrorCode.INVALID_ARGUMENT,
+                            "exclusive groups read a room of database 0; delete them first");
                 }
             }
         }

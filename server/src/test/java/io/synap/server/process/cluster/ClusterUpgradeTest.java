@@ -61,7 +61,8 @@ class ClusterUpgradeTest {
         members.write("a", "1");
         upgrade(0);
         upgrade(1);
-        Eventually.until(() -> shows(0, "\"understands\":" + NEXT_LEVEL) && shows(0, "\"understands\":" + FeatureLevel.MAX));
+        Eventually.until(
+                () -> shows(0, "\"understands\":" + NEXT_LEVEL) && shows(0, "\"understands\":" + FeatureLevel.MAX));
         assertThat(members.status(0)).contains("\"feature_level\":" + FeatureLevel.MAX);
         assertThat(storedLevel(0)).isEqualTo(FeatureLevel.MAX);
 
