@@ -9,13 +9,13 @@ import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.command.CliValueReader;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
-import io.synap.protocol.text.TextEncoding;
+import io.synap.protocol.text.InvalidTextCounter;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +39,7 @@ final class LogFormatCliCommands {
                     return ExitCodes.OK;
                 });
         formats.command("preview", "Show how a log is parsed, optionally with a draft of a format.", PROJECT, FILE)
+                .with(InputEncoding.OF_LOG)
                 .with(LogFormatOptions.ALL)
                 .with(CliParameter.text("--name NAME", "name", "The format that the draft replaces."))
                 .runs(LogFormatCliCommands::preview);
@@ -80,18 +81,19 @@ final class LogFormatCliCommands {
             file.mark(2);
             boolean isGzip = (file.read() | file.read() << 8) == GZIPInputStream.GZIP_MAGIC;
             file.reset();
-            byte[] start = (isGzip ? new GZIPInputStream(file) : file).readNBytes(SAMPLE_BYTES);
-            Charset charset = TextEncoding.of(start).charset();
-            String text = new String(start, charset);
-            // Invalid UTF-8 falls back to windows-1252. An invalid last character does not count, because the sample
-            // limit can split a UTF-8 sequence.
-            int invalid = text.indexOf('\uFFFD');
-            if (charset.equals(UTF_8) && invalid >= 0 && invalid < text.length() - 1) {
-                text = new String(start, Charset.forName("windows-1252"));
-            }
-            return start.length == SAMPLE_BYTES && text.contains("\n")
+            byte[] start = InputEncoding.ofLog(run)
+                    .toUtf8(isGzip ? new GZIPInputStream(file) : file)
+                    .readNBytes(SAMPLE_BYTES);
+            String text = new String(start, UTF_8);
+            String sample = start.length == SAMPLE_BYTES && text.contains("\n")
                     ? text.substring(0, text.lastIndexOf('\n'))
                     : text;
+            InvalidTextCounter invalidText = new InvalidTextCounter();
+            sample.lines().forEach(line -> invalidText.add(line, /* isRest= */ false));
+            if (invalidText.lines() > 0) {
+                run.output().note(InvalidTextCounter.warning(invalidText.lines(), "--encoding"));
+            }
+            return sample;
         }
     }
 }

@@ -11,6 +11,7 @@ import io.synap.cli.command.InputLineReader;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.InvalidTextCounter;
 import io.synap.protocol.text.Plural;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -18,13 +19,11 @@ import java.io.InputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +54,7 @@ final class LogIngestCliCommands {
                         LogProjectCliCommands.PROJECT,
                         FILE,
                         NAME,
+                        InputEncoding.OF_LOG,
                         NO_WAIT)
                 .runs(LogIngestCliCommands::upload);
         logs.command(
@@ -64,7 +64,7 @@ final class LogIngestCliCommands {
                 .with(
                         CliParameter.text("--source ID", "source", "Source ID of the lines; default: stdin.")
                                 .withDefault("stdin"),
-                        InputEncoding.NAME,
+                        InputEncoding.OF_LOG,
                         LogBatchSender.RETRY_FOR)
                 .runs(LogIngestCliCommands::send);
     }
@@ -76,7 +76,11 @@ final class LogIngestCliCommands {
         long size = !isStdin && Files.isRegularFile(file) ? Files.size(file) : 0;
         String name = invocation.find(NAME).orElse(isStdin ? "stdin" : String.valueOf(file.getFileName()));
         String path = "/api/v1/projects/" + urlEncode(invocation.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
-                + !invocation.has(NO_WAIT) + "&name=" + urlEncode(name);
+                + !invocation.has(NO_WAIT) + "&name=" + urlEncode(name)
+                + invocation
+                        .find(InputEncoding.OF_LOG)
+                        .map(encoding -> "&encoding=" + urlEncode(encoding))
+                        .orElse("");
         Value stored;
         try (InputStream in = CliValueReader.open(file, invocation.context().in());
                 ProgressBar progress = invocation.output().progress("bytes uploaded", size)) {
@@ -124,18 +128,24 @@ final class LogIngestCliCommands {
     }
 
     private static int send(CliInvocation invocation) {
-        // Without an explicit encoding, lines are read as raw bytes and decoded one by one in decodeLine.
-        InputEncoding encoding = invocation.has(InputEncoding.NAME)
-                ? InputEncoding.of(invocation)
-                : new InputEncoding(Optional.of("binary"));
-        InputLineReader input = new InputLineReader(invocation.context().in(), encoding);
+        // Lines are read as bytes, so that an invalid one does not abort the command.
+        InputLineReader input = new InputLineReader(
+                InputEncoding.ofLog(invocation).toUtf8(invocation.context().in()),
+                new InputEncoding(Optional.of("binary")));
+        InvalidTextCounter invalidText = new InvalidTextCounter();
         LogBatchSender sender = new LogBatchSender(invocation);
         List<String> lines = new ArrayList<>();
         sender.probe();
         try (ProgressBar progress = invocation.output().progress("lines sent", 0)) {
             long chars = 0;
             for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
-                for (String part : split(decodeLine(line.get()))) {
+                String text = new String(line.get(), StandardCharsets.UTF_8);
+                text = text.startsWith("\uFEFF") ? text.substring(1) : text;
+                // A live stream may never end, so the first such line is reported at once.
+                if (invalidText.add(text, /* isRest= */ false) && invalidText.lines() == 1) {
+                    invocation.output().note(InvalidTextCounter.warning(1, "--encoding"));
+                }
+                for (String part : split(text)) {
                     lines.add(part);
                     chars += part.length();
                     // Sends a batch when it is full, or when the next read would block.
@@ -152,6 +162,9 @@ final class LogIngestCliCommands {
             }
         }
         Map<String, Long> totals = sender.totals();
+        if (invalidText.lines() > 0) {
+            totals.put("invalid_text", invalidText.lines());
+        }
         CliResultBuilder result = new CliResultBuilder();
         totals.forEach(result::number);
         invocation
@@ -164,17 +177,6 @@ final class LogIngestCliCommands {
                                 .map(each -> each.getValue() + " " + each.getKey())
                                 .collect(Collectors.joining(", ")));
         return ExitCodes.OK;
-    }
-
-    /**
-     * Decodes a line. Invalid UTF-8 falls back to windows-1252, as on the server, so that no line aborts the command.
-     */
-    private static String decodeLine(byte[] line) {
-        String text = new String(line, StandardCharsets.UTF_8);
-        if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line)) {
-            text = new String(line, Charset.forName("windows-1252"));
-        }
-        return text;
     }
 
     /** Splits a line into parts of at most {@link #LINE_CHARS_MAX}, without splitting a surrogate pair. */

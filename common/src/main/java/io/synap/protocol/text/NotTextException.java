@@ -6,14 +6,32 @@ public final class NotTextException extends IllegalArgumentException {
 
     private final long line;
     private final int column;
+    private final boolean isNul;
 
     /**
      * @param before the text up to the invalid byte
      */
     NotTextException(String encoding, String before, byte octet) {
-        super("byte 0x%02x%s is not %s".formatted(octet, describeContext(before), encoding));
+        this("byte 0x%02x%s is not %s".formatted(octet, describeContext(before), encoding), before, false);
+    }
+
+    private NotTextException(String message, String before, boolean isNul) {
+        super(message);
+        this.isNul = isNul;
         this.line = 1 + before.chars().filter(character -> character == '\n').count();
         this.column = before.length() - before.lastIndexOf('\n');
+    }
+
+    static NotTextException ofNul(String before) {
+        return new NotTextException(
+                "byte 0x00" + describeContext(before) + " is not text, or is UTF-16 without a byte order mark",
+                before,
+                true);
+    }
+
+    /** Whether the invalid character is NUL. */
+    public boolean isNul() {
+        return isNul;
     }
 
     private static String describeContext(String before) {

@@ -2,61 +2,79 @@ package io.synap.protocol.text;
 
 import java.io.CharConversionException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
+import java.nio.charset.IllegalCharsetNameException;
 import java.nio.charset.StandardCharsets;
+import java.nio.charset.UnsupportedCharsetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 
-/**
- * The encoding of a text file, detected from its first bytes: a byte-order mark, or the zero bytes that UTF-16 and
- * UTF-32 put beside ASCII characters. The default is UTF-8. Immutable.
- */
+/** The encoding of a text. A byte order mark overrides it, and nothing else is detected. Immutable. */
 public record TextEncoding(Charset charset) {
     public static final TextEncoding UTF_8 = new TextEncoding(StandardCharsets.UTF_8);
 
-    /** The prefix length that {@link #of} needs, in bytes. */
-    public static final int START_BYTES = 4;
+    /** The length of the longest byte order mark. */
+    public static final int MARK_BYTES_MAX = 4;
 
     private static final int SECRET_BYTES_MAX = 1 << 20;
     private static final char BYTE_ORDER_MARK = '\ufeff';
     private static final char REPLACEMENT = '\ufffd';
 
-    private static final TextEncoding UTF_16LE = new TextEncoding(StandardCharsets.UTF_16LE);
-    private static final TextEncoding UTF_16BE = new TextEncoding(StandardCharsets.UTF_16BE);
-    private static final TextEncoding UTF_32LE = new TextEncoding(StandardCharsets.UTF_32LE);
-    private static final TextEncoding UTF_32BE = new TextEncoding(StandardCharsets.UTF_32BE);
+    /** UTF-32LE is first, because its mark starts with that of UTF-16LE. */
+    private static final List<Charset> MARKED = List.of(
+            StandardCharsets.UTF_32LE,
+            StandardCharsets.UTF_32BE,
+            StandardCharsets.UTF_16LE,
+            StandardCharsets.UTF_16BE,
+            StandardCharsets.UTF_8);
 
-    /** Detects the encoding from the first bytes of a text. */
-    public static TextEncoding of(byte[] text) {
-        int length = Math.min(text.length, START_BYTES);
-        // Classify each byte: '0' is zero, 'F' is 0xff and 'E' is 0xfe (the bytes of a byte-order mark), and 'x' is any
-        // other.
-        StringBuilder signature = new StringBuilder(START_BYTES);
-        for (int i = 0; i < length; i++) {
-            signature.append(
-                    switch (text[i]) {
-                        case 0 -> '0';
-                        case (byte) 0xfe -> 'E';
-                        case (byte) 0xff -> 'F';
-                        default -> 'x';
-                    });
+    /**
+     * Returns the encoding with this charset name; UTF-8 for an empty name. UTF-16 and UTF-32 name no byte order, so
+     * they apply only through a mark.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static TextEncoding named(String name) {
+        try {
+            Charset charset = name.isEmpty() ? StandardCharsets.UTF_8 : Charset.forName(name);
+            boolean needsMark = charset.equals(StandardCharsets.UTF_16) || charset.equals(StandardCharsets.UTF_32);
+            return needsMark ? UTF_8 : new TextEncoding(charset);
+        } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {
+            throw new IllegalArgumentException(
+                    "'" + name + "' is not an encoding; use for example windows-1252, Shift_JIS or UTF-16LE", e);
         }
-        return switch (signature.toString()) {
-            case "FE00", "x000" -> UTF_32LE;
-            case "00EF", "000x" -> UTF_32BE;
-            case "x0", "x0x", "x0x0" -> UTF_16LE;
-            case "0x", "0x0", "0x0x" -> UTF_16BE;
-            default -> signature.indexOf("FE") == 0 ? UTF_16LE : signature.indexOf("EF") == 0 ? UTF_16BE : UTF_8;
-        };
     }
 
-    /** Detects the encoding of a file's content, and decodes it. */
+    /** Returns the encoding of the byte order mark that the bytes start with, or else this one. */
+    public TextEncoding orMarkOf(byte[] bytes, int length) {
+        for (Charset each : MARKED) {
+            byte[] mark = String.valueOf(BYTE_ORDER_MARK).getBytes(each);
+            if (Arrays.equals(bytes, 0, Math.min(length, mark.length), mark, 0, mark.length)) {
+                return new TextEncoding(each);
+            }
+        }
+        return this;
+    }
+
+    public boolean isUtf8() {
+        return charset.equals(StandardCharsets.UTF_8);
+    }
+
+    /** Returns the text of a stream in UTF-8. Invalid bytes stay invalid, or become U+FFFD. */
+    public InputStream toUtf8(InputStream text) {
+        return new Utf8TranscodingStream(text, this);
+    }
+
+    /** Decodes a file that is UTF-8 or has a byte order mark, as {@link #decodeText} does. */
     public static String read(byte[] file) {
-        return of(file).decode(file);
+        return UTF_8.orMarkOf(file, file.length).decodeText(file);
     }
 
     /**
@@ -79,8 +97,19 @@ public record TextEncoding(Charset charset) {
         } catch (NotTextException e) {
             // The cause is omitted, because its message would reveal part of the secret.
             throw new CharConversionException(
-                    "the secret in " + file + " is not text; 'openssl rand -base64 32' makes one");
+                    "the secret in " + file + " is not text; 'openssl rand -base64 32' makes one"
+                            + (e.isNul() ? ", and UTF-16 needs a byte order mark" : ""));
         }
+    }
+
+    /** As {@link #decode}, but also refuses NUL, because UTF-16 without a byte order mark can be valid UTF-8. */
+    public String decodeText(byte[] bytes) {
+        String text = new String(bytes, charset);
+        int nul = text.indexOf('\0');
+        if (nul >= 0) {
+            throw NotTextException.ofNul(text.substring(0, nul));
+        }
+        return validated(text, bytes);
     }
 
     /**
@@ -89,10 +118,13 @@ public record TextEncoding(Charset charset) {
      * @throws NotTextException if the bytes are not valid in this encoding
      */
     public String decode(byte[] bytes) {
-        String text = new String(bytes, charset);
+        return validated(new String(bytes, charset), bytes);
+    }
+
+    private String validated(String text, byte[] bytes) {
         // A replacement character is either part of the text or stands for invalid bytes.
-        String validated = text.indexOf(REPLACEMENT) < 0 ? text : decodeStrictly(bytes);
-        return !validated.isEmpty() && validated.charAt(0) == BYTE_ORDER_MARK ? validated.substring(1) : validated;
+        String valid = text.indexOf(REPLACEMENT) < 0 ? text : decodeStrictly(bytes);
+        return !valid.isEmpty() && valid.charAt(0) == BYTE_ORDER_MARK ? valid.substring(1) : valid;
     }
 
     private String decodeStrictly(byte[] bytes) {

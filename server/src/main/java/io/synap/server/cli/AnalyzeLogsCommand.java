@@ -4,6 +4,7 @@ import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
 import io.synap.cli.command.OutputFile;
 import io.synap.cli.logs.LogFormatOptions;
 import io.synap.cli.output.CliOutput;
@@ -46,7 +47,7 @@ final class AnalyzeLogsCommand {
 
     static CliCommand command() {
         return new CliCommand("analyze", "Find the likely cause of an incident in log files. It needs no server.")
-                .with(FILES, BASELINE, HTML, ZONE)
+                .with(FILES, BASELINE, HTML, ZONE, InputEncoding.OF_LOG)
                 .with(LogFormatOptions.ALL)
                 .withoutServer()
                 .runs(AnalyzeLogsCommand::run);
@@ -67,7 +68,7 @@ final class AnalyzeLogsCommand {
                     paths(run, FILES),
                     paths(run, BASELINE),
                     new OfflineAnalysis.Options(
-                            zone(run), formats(run), run.context().in(), progress));
+                            zone(run), InputEncoding.ofLog(run), formats(run), run.context().in(), progress));
         }
         if (html.isPresent()) {
             byte[] page = report.html().getBytes(StandardCharsets.UTF_8);

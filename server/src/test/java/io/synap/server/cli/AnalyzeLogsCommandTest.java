@@ -12,6 +12,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -388,6 +389,16 @@ class AnalyzeLogsCommandTest {
         analyze(file, "--html", folder.resolve("no/report.html")).assertFailed(2, "existing folder");
         terminal = TERMINAL;
         analyze().assertFailed(2, "name a log file");
+    }
+
+    @Test
+    void logIsReadInItsEncodingAndInvalidTextNamesTheOption() {
+        standardInput = failingWith("диск полон").getBytes(Charset.forName("windows-1251"));
+
+        assertThat(analyze("--encoding", "windows-1251").out).contains("диск полон").doesNotContain("--encoding");
+        assertThat(analyze().out).contains("invalid text", "--encoding");
+        standardInput = FAILING.getBytes(Charset.forName("UTF-16LE"));
+        assertThat(analyze().err).contains("UTF-16 without a byte order mark");
     }
 
     private Run analyze(Object... arguments) {

@@ -1,8 +1,10 @@
 package io.synap.logs.ingest;
 
 import io.synap.client.room.NewEvent;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.Sha256;
 import io.synap.extension.text.TextTruncation;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.logs.parse.LogLineBatcher;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
@@ -13,6 +15,8 @@ import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.InvalidTextCounter;
+import io.synap.protocol.text.TextEncoding;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -60,6 +64,7 @@ public final class LogIngester {
     private final List<NewEvent<byte[]>> sealedBatches = new ArrayList<>();
     private final Map<IngestProblem, Long> batchProblems = new EnumMap<>(IngestProblem.class);
     private final Map<IngestProblem, Long> totalProblems = new EnumMap<>(IngestProblem.class);
+    private final InvalidTextCounter invalidText = new InvalidTextCounter();
     private long pendingBytes;
     private long uncommittedLineCount;
     private long lastOffset = -1;
@@ -93,6 +98,19 @@ public final class LogIngester {
     }
 
     /**
+     * Returns the encoding that a request names.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static TextEncoding encodingOf(ExtensionRequest request) {
+        try {
+            return TextEncoding.named(request.text(LogCommandFields.ENCODING, ""));
+        } catch (IllegalArgumentException e) {
+            throw ExtensionRequest.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
      * Buffers a line. A line marked {@code whole} is a complete entry, and never continues the previous line.
      *
      * @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit
@@ -101,6 +119,7 @@ public final class LogIngester {
         int lines = logLine.isRest() ? 0 : 1;
         uncommittedLineCount += lines;
         unbatchedLines += lines;
+        countProblem(IngestProblem.INVALID_TEXT, invalidText.add(logLine.text(), logLine.isRest()) ? 1 : 0);
         if (logLine.stream().length() <= STREAM_CHARS_MAX
                 && logLine.attributes().size() <= ATTRIBUTES_MAX
                 && countChars(logLine.attributes()) <= ATTRIBUTE_CHARS_MAX) {
@@ -119,7 +138,10 @@ public final class LogIngester {
         batchKeyNeedsTimestamps = true;
     }
 
-    /** Makes the worker skip the lines of a request that repeats this id. Call before the first line. */
+    /**
+     * Makes the worker skip the lines of a request that repeats this id. It applies to the batches that are not
+     * complete yet.
+     */
     public void deduplicateById(String id) {
         nextBatchKey = deduplicationKey(id);
     }

@@ -26,6 +26,7 @@ import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.ProjectLogFormats;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -70,10 +71,15 @@ public final class OfflineAnalysis {
 
     /**
      * @param zone the zone of timestamps without an offset, and of the report
+     * @param encoding the encoding of files without a byte order mark
      * @param standardInput the content of the path {@code -}
      */
     public record Options(
-            ZoneId zone, ProjectLogFormats formats, InputStream standardInput, ProgressListener progress) {}
+            ZoneId zone,
+            TextEncoding encoding,
+            ProjectLogFormats formats,
+            InputStream standardInput,
+            ProgressListener progress) {}
 
     private record MinedFile(long lines, boolean hasTimes, boolean isExport) {}
 
@@ -106,7 +112,12 @@ public final class OfflineAnalysis {
         return analyze(
                 logs,
                 baseline,
-                new Options(ZoneId.of("UTC"), ProjectLogFormats.NONE, InputStream.nullInputStream(), (_, _, _) -> {}));
+                new Options(
+                        ZoneId.of("UTC"),
+                        TextEncoding.UTF_8,
+                        ProjectLogFormats.NONE,
+                        InputStream.nullInputStream(),
+                        (_, _, _) -> {}));
     }
 
     /**
@@ -157,7 +168,7 @@ public final class OfflineAnalysis {
                 InputStream content = new SalvagingInputStream(
                         file, bytes -> bytesRead += bytes, reason -> failures.add(new Problem(input, reason)));
                 UploadedLogText text = new UploadedLogText(content, Long.MAX_VALUE)) {
-            LogFileReader reader = text.lines();
+            LogFileReader reader = text.lines(options.encoding()::toUtf8);
             Consumer<String> warn = warning -> warnings.add(new Problem(input, warning));
             LogSourceProgress totals = miner.mine(input.id(), reader, warn, records -> {
                 spool.append(input.index(), records);
@@ -165,7 +176,7 @@ public final class OfflineAnalysis {
             });
             mined.put(input, new MinedFile(totals.lines(), totals.hasTimeline(), reader.isExport()));
             UploadedFileWarnings.parsingWarnings(
-                            totals, "describe its format with --pattern or --field, and --time-layout")
+                            totals, "describe its format with --pattern or --field, and --time-layout", "--encoding")
                     .forEach(warn);
         }
     }

@@ -230,7 +230,7 @@ final class CsvExportSplitter extends ExportSplitter {
     @Override
     public void open(EncodedText chunk, int offsetBytes) {
         // Rebase the index from the previous chunk to this one.
-        multilineAllowedFrom = Math.max(0, multilineAllowedFrom - position) + offsetBytes / chunk.unitBytes;
+        multilineAllowedFrom = Math.max(0, multilineAllowedFrom - position) + offsetBytes;
         super.open(chunk, offsetBytes);
     }
 

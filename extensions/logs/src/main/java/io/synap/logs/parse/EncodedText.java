@@ -1,13 +1,6 @@
 package io.synap.logs.parse;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-
-/**
- * A chunk of a file, indexed by code unit. JSON and CSV punctuation is one unit in every supported encoding. Immutable.
- */
+/** A chunk of a file in UTF-8, indexed by byte. Immutable. */
 public final class EncodedText {
     /** The value returned for an index past the end. */
     static final int END = -1;
@@ -15,38 +8,24 @@ public final class EncodedText {
     /** Whether the file ends with this chunk. */
     final boolean isLastChunk;
 
-    final int unitBytes;
     final int length;
 
     private final byte[] bytes;
-    private final Charset charset;
-    private final int highByte;
 
-    public EncodedText(byte[] bytes, int limit, Charset charset, boolean isLastChunk) {
+    public EncodedText(byte[] bytes, int limit, boolean isLastChunk) {
         this.bytes = bytes;
-        this.charset = charset;
         this.isLastChunk = isLastChunk;
-        unitBytes = charset.equals(UTF_8) ? 1 : 2;
-        highByte = charset.equals(StandardCharsets.UTF_16LE) ? 1 : 0;
-        length = limit / unitBytes;
+        length = limit;
     }
 
     int at(int index) {
-        if (index >= length) {
-            return END;
-        }
-        return unitBytes == 1
-                ? bytes[index] & 0xff
-                : (bytes[2 * index + highByte] & 0xff) << 8 | (bytes[2 * index + 1 - highByte] & 0xff);
+        return index >= length ? END : bytes[index] & 0xff;
     }
 
-    /** The code units of the character that starts at the index; 0 if the index is inside a character. */
+    /** The bytes of the character that starts at the index; 0 if the index is inside a character. */
     int characterUnitsAt(int index) {
         int unit = at(index);
-        if (unitBytes == 2) {
-            return Character.isHighSurrogate((char) unit) ? 2 : Character.isLowSurrogate((char) unit) ? 0 : 1;
-        }
-        // Windows-1252 has long runs of bytes that UTF-8 allows only three times in a row.
+        // Invalid text can have long runs of bytes that UTF-8 allows only three times in a row.
         boolean isInside = unit >> 6 == 2
                 && (index < 3 || Math.max(at(index - 1), Math.max(at(index - 2), at(index - 3))) >= 0xc0);
         return isInside ? 0 : unit < 0xc0 ? 1 : unit < 0xe0 ? 2 : unit < 0xf0 ? 3 : 4;
@@ -57,7 +36,7 @@ public final class EncodedText {
         return unit == '\n' || unit == '\r' || unit == END;
     }
 
-    /** The end of the line, or of its first {@link LogLineReader#LINE_BYTES_MAX} units. */
+    /** The end of the line, or of its first {@link LogLineReader#LINE_BYTES_MAX} bytes. */
     int lineEnd(int from) {
         int end = from;
         while (!isLineEnd(end) && end - from < LogLineReader.LINE_BYTES_MAX) {
@@ -68,10 +47,7 @@ public final class EncodedText {
 
     /** Skips a byte order mark. */
     int skipByteOrderMark(int index) {
-        if (at(index) == 0xef && at(index + 1) == 0xbb && at(index + 2) == 0xbf) {
-            return index + 3;
-        }
-        return at(index) == 0xfeff ? index + 1 : index;
+        return at(index) == 0xef && at(index + 1) == 0xbb && at(index + 2) == 0xbf ? index + 3 : index;
     }
 
     int blanksEnd(int from) {
@@ -88,6 +64,6 @@ public final class EncodedText {
     }
 
     String decode(int from, int to) {
-        return LogLineReader.text(bytes, from * unitBytes, (to - from) * unitBytes, charset);
+        return LogLineReader.text(bytes, from, to - from);
     }
 }

@@ -1,7 +1,5 @@
 package io.synap.logs.parse;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.synap.extension.text.TextTruncation;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -18,7 +16,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     /** The successively tighter limits on JSON string length that are tried until a line fits. */
     private static final int[] STRING_CHARS_MAX = {32 << 10, 4 << 10, 128};
 
-    EncodedText text = new EncodedText(new byte[0], 0, UTF_8, /* isLastChunk= */ false);
+    EncodedText text = new EncodedText(new byte[0], 0, /* isLastChunk= */ false);
     int position;
     boolean isTruncated;
     boolean isRest;
@@ -44,7 +42,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     /** Continues with the next chunk, at this byte offset. */
     public void open(EncodedText chunk, int offsetBytes) {
         text = chunk;
-        position = offsetBytes / chunk.unitBytes;
+        position = offsetBytes;
     }
 
     /**
@@ -78,7 +76,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
 
     /** The offset of the chunk's first unconsumed byte. */
     public final int offset() {
-        return position * text.unitBytes;
+        return position;
     }
 
     /** Whether the last entry breaks off at the end of the file. */

@@ -294,7 +294,7 @@ final class JsonExportSplitter extends ExportSplitter {
                         : parseLine(compact(
                                 text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
                                 LogEntryBuilder.VALUE_CHARS_MAX));
-        boolean isLarge = (end - from) * text.unitBytes > LARGE_OBJECT_BYTES;
+        boolean isLarge = end - from > LARGE_OBJECT_BYTES;
         return envelopeEntry.level() == LogEntryLevel.UNKNOWN
                 && (isLarge || (envelopeEntry.timeNanos() == 0 && !hasMessage));
     }

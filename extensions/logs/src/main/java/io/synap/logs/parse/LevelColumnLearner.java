@@ -112,6 +112,32 @@ final class LevelColumnLearner {
         return level != LogEntryLevel.UNKNOWN && column.varies() ? level : guess;
     }
 
+    String save() {
+        return column == null
+                ? SavedValues.of("", "", "", "", "")
+                : SavedValues.of(
+                        column.spelling.name(),
+                        (int) column.delimiter,
+                        column.position,
+                        column.hasInfo,
+                        column.hasOtherLevel);
+    }
+
+    /** The restored column applies at once, and is a candidate of the next sample. */
+    void restore(SavedValues saved) {
+        String spelling = saved.nextText();
+        char delimiter = (char) saved.nextInt();
+        int position = saved.nextInt();
+        boolean hasInfo = saved.nextFlag();
+        boolean hasOtherLevel = saved.nextFlag();
+        if (!spelling.isEmpty()) {
+            column = new Column(delimiter, position, Spelling.valueOf(spelling));
+            column.hasInfo = hasInfo;
+            column.hasOtherLevel = hasOtherLevel;
+            candidates.add(column);
+        }
+    }
+
     private static LogEntryLevel levelOf(String line, int from, int to) {
         boolean isInitial = to == from + 1
                 && "DIWEF".indexOf(line.charAt(from)) >= 0

@@ -1,18 +1,21 @@
 package io.synap.logs.parse;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.synap.extension.http.DecompressingInputStream;
+import io.synap.protocol.text.InvalidTextCounter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
-import java.nio.charset.Charset;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a log file as {@link LogLineReader} does, or the entries of a JSON or CSV export as a line each. Confined to one thread. */
+/**
+ * Reads a log file as {@link LogLineReader} does, or the entries of a JSON or CSV export as a line each. The file is
+ * UTF-8, and can be compressed with gzip. Confined to one thread.
+ */
 public final class LogFileReader {
     private final InputStream in;
-    private final Charset charset;
+    private final InvalidTextCounter invalidText = new InvalidTextCounter();
     /** Exactly one of {@code lines} and {@code export} is null. */
     private final @Nullable LogLineReader lines;
 
@@ -23,13 +26,12 @@ public final class LogFileReader {
     private boolean ended;
     private long truncatedEntries;
 
-    /** Reads the start of the input to detect its encoding and format. */
+    /** Reads the start of the input to detect its format. */
     public LogFileReader(InputStream input) throws IOException {
-        in = LogLineReader.decompressed(input);
+        in = decompressed(input);
         buffer = LogLineReader.readHead(in);
         ended = buffer.length < LogLineReader.LINE_BYTES_MAX;
-        charset = LogLineReader.charsetOf(buffer, buffer.length);
-        EncodedText start = new EncodedText(buffer, buffer.length, charset, ended);
+        EncodedText start = new EncodedText(buffer, buffer.length, ended);
         export = ExportSplitter.detect(start);
         if (export == null) {
             PushbackInputStream rewound = new PushbackInputStream(in, buffer.length + 1);
@@ -41,10 +43,18 @@ public final class LogFileReader {
         }
     }
 
+    /** Decompresses the input if it is gzip. */
+    public static InputStream decompressed(InputStream input) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(input, 2);
+        byte[] start = in.readNBytes(2);
+        in.unread(start);
+        return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? DecompressingInputStream.gzip(in) : in;
+    }
+
     /** Whether a JSON object in UTF-8 is an envelope around an array of entries. */
     public static boolean isEnvelope(byte[] json, int from, int to) {
         return JsonExportSplitter.isEnvelope(
-                new EncodedText(json, to, UTF_8, /* isLastChunk= */ true),
+                new EncodedText(json, to, /* isLastChunk= */ true),
                 from,
                 Math.min(to, from + LogLineReader.LINE_BYTES_MAX));
     }
@@ -55,9 +65,14 @@ public final class LogFileReader {
 
     /** Returns the next line or entry, or null at the end. */
     public @Nullable String next() throws IOException {
-        if (export == null) {
-            return Objects.requireNonNull(lines).next();
+        String text = export == null ? Objects.requireNonNull(lines).next() : nextEntry(export);
+        if (text != null) {
+            invalidText.add(text, isRest());
         }
+        return text;
+    }
+
+    private @Nullable String nextEntry(ExportSplitter export) throws IOException {
         String entry = export.next();
         while (entry == null && !ended) {
             int unconsumed = buffer.length - export.offset();
@@ -66,7 +81,7 @@ public final class LogFileReader {
             buffer = next;
             int limit = unconsumed + in.readNBytes(buffer, unconsumed, buffer.length - unconsumed);
             ended = limit < buffer.length;
-            export.open(new EncodedText(buffer, limit, charset, ended), 0);
+            export.open(new EncodedText(buffer, limit, ended), 0);
             entry = export.next();
         }
         truncatedEntries += export.isTruncated() ? 1 : 0;
@@ -87,5 +102,10 @@ public final class LogFileReader {
     /** The number of entries that break off at the end of an export. */
     public long cutLines() {
         return truncatedEntries;
+    }
+
+    /** The number of lines or entries so far that {@link InvalidTextCounter} counts. */
+    public long invalidLines() {
+        return invalidText.lines();
     }
 }

@@ -28,13 +28,14 @@ final class LogFormatDetector {
 
     private final TimestampParser timestampParser;
     private final LineColumnSplitter columns;
-    private final LogPrefixLearner prefixLearner;
+    final LogPrefixLearner prefixLearner;
     private final LogFormats projectFormats;
     private final LinePatternMatcher matcher;
     private final ContainerLineUnwrapper containerUnwrapper;
 
     /** Parses logs that declare their columns in a header line, such as "#Fields:". */
-    private final ColumnDirectiveParser directives = new ColumnDirectiveParser();
+    final ColumnDirectiveParser directives = new ColumnDirectiveParser();
+
     /** The host of the last syslog line. */
     private String lastSyslogHost = "";
 
@@ -96,6 +97,13 @@ final class LogFormatDetector {
         }
         LogFormat other = projectFormats.find(line, -1, matcher);
         return other != null && !other.equals(format);
+    }
+
+    /** Returns the values of an entry that a restart has interrupted; null if the name identifies no multiline format. */
+    @Nullable
+    LogFormatValues reopenEntry(String formatName, boolean isBuiltIn, LogEntryBuilder header) {
+        LogFormat format = (isBuiltIn ? LogFormatTable.FORMATS : projectFormats).withEntryStart(formatName);
+        return format == null ? null : new LogFormatValues(format, header, timestampParser);
     }
 
     /** Parses a continuation line with the entry's format, and returns whether a pattern matched. */

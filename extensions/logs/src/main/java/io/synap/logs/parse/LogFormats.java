@@ -124,6 +124,14 @@ public final class LogFormats {
         return null;
     }
 
+    /** Returns the only format with this name that defines an entry start, or null. */
+    @Nullable
+    LogFormat withEntryStart(String name) {
+        List<LogFormat> found = new ArrayList<>(textual);
+        found.removeIf(each -> each.entryStart == null || !each.name.equals(name));
+        return found.size() == 1 ? found.get(0) : null;
+    }
+
     /** The format of a structured line. */
     @Nullable
     LogFormat find(StructuredLogFields fields) {

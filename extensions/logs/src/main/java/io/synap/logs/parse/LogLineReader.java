@@ -1,21 +1,16 @@
 package io.synap.logs.parse;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
-import java.nio.charset.Charset;
 import java.util.Arrays;
-import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads log lines, handling gzip, UTF-8, UTF-16, Windows-1252, CRLF and ANSI colours. Lines end at a line feed, or at a
- * carriage return if the start of the log has no line feeds. Leading NUL bytes are skipped, and a sparse hole ends a
- * line. Confined to one thread.
+ * Reads the lines of a log in UTF-8, without CRLF and ANSI colours. Invalid bytes become U+FFFD. Lines end at a line feed,
+ * or at a carriage return if the start of the log has no line feeds. Leading NUL bytes are skipped, and a sparse hole
+ * ends a line. Confined to one thread.
  */
 public final class LogLineReader {
     /** The length limit of a line in one record. Longer lines are split into parts. */
@@ -27,16 +22,12 @@ public final class LogLineReader {
      */
     public static final int HOLE_BYTES = 64;
 
-    private static final Charset WINDOWS = Charset.forName("windows-1252");
-    private static final char REPLACEMENT = '\uFFFD';
     private static final char BYTE_ORDER_MARK = '\uFEFF';
     private static final char NO_BREAK_SPACE = '\u00A0';
-    private static final int GUESS_BYTES = 256;
-    private static final int GZIP_BYTES = 4 << 10;
+    private static final int INITIAL_HEAD_BYTES = 256;
 
     private final InputStream in;
-    private final Charset charset;
-    private final byte[] terminator;
+    private final byte terminator;
     /** The read buffer. It is shorter than {@link #LINE_BYTES_MAX} only if it holds the whole input. */
     private final byte[] buffer;
     /** The current line's bytes. The array grows to fit the longest line. */
@@ -51,49 +42,23 @@ public final class LogLineReader {
     private boolean hasRest;
     private boolean isRest;
 
-    /** Reads the start of the input, to find its format. */
+    /** Reads the start of the input, to find its line terminator. */
     public LogLineReader(InputStream input) throws IOException {
-        in = decompressed(input);
+        in = input;
         buffer = readHead(in);
         limit = buffer.length;
-        charset = charsetOf(buffer, limit);
-        String start = decodeBytes(buffer, 0, limit, charset);
-        terminator = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
-    }
-
-    static InputStream decompressed(InputStream input) throws IOException {
-        PushbackInputStream in = new PushbackInputStream(input, 2);
-        byte[] start = in.readNBytes(2);
-        in.unread(start);
-        return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? new GZIPInputStream(in, GZIP_BYTES) : in;
+        String start = decodeBytes(buffer, 0, limit);
+        terminator = (byte) (start.contains("\r") && !start.contains("\n") ? '\r' : '\n');
     }
 
     static byte[] readHead(InputStream in) throws IOException {
         byte[] start = new byte[0];
         int length = 0;
         while (length == start.length && length < LINE_BYTES_MAX) {
-            start = Arrays.copyOf(start, Math.max(GUESS_BYTES, 4 * length));
+            start = Arrays.copyOf(start, Math.max(INITIAL_HEAD_BYTES, 4 * length));
             length += in.readNBytes(start, length, start.length - length);
         }
         return length == start.length ? start : Arrays.copyOf(start, length);
-    }
-
-    /**
-     * The encoding of a log that starts with these bytes. UTF-16 has a byte order mark, or a zero in every second byte of ASCII text.
-     */
-    public static Charset charsetOf(byte[] buffer, int limit) {
-        int pairs = Math.min(limit, GUESS_BYTES) / 2;
-        int littleEndianPairs = 0;
-        int bigEndianPairs = 0;
-        for (int i = 0; i < 2 * pairs; i += 2) {
-            littleEndianPairs += buffer[i] > 0 && buffer[i + 1] == 0 ? 1 : 0;
-            bigEndianPairs += buffer[i] == 0 && buffer[i + 1] > 0 ? 1 : 0;
-        }
-        int mark = limit < 2 ? 0 : (buffer[0] & 0xff) << 8 | (buffer[1] & 0xff);
-        if (mark == Character.reverseBytes(BYTE_ORDER_MARK) || littleEndianPairs > pairs / 2) {
-            return UTF_16LE;
-        }
-        return mark == BYTE_ORDER_MARK || bigEndianPairs > pairs / 2 ? UTF_16BE : UTF_8;
     }
 
     /** Returns the next line without its terminator, or the next part of a long line, or null at the end. */
@@ -106,11 +71,11 @@ public final class LogLineReader {
         boolean ended = false;
         while (!ended && (position < limit || fill())) {
             while (length == 0 && isNulAt(position)) {
-                position += terminator.length;
+                position++;
             }
             int stop = nextTerminatorOrNul();
             boolean stoppedAtNul = isNulAt(stop);
-            int end = stoppedAtNul ? stop + terminator.length : stop;
+            int end = stoppedAtNul ? stop + 1 : stop;
             if (end - position > LINE_BYTES_MAX - length) {
                 return takeFullPart(length);
             }
@@ -119,17 +84,17 @@ public final class LogLineReader {
             // Track the length of the current run of NUL bytes; any text in between resets it.
             nulRunBytes = (stop == position ? nulRunBytes : 0) + end - stop;
             ended = stoppedAtNul ? nulRunBytes == HOLE_BYTES : stop < limit;
-            position = Math.min(limit, stop + terminator.length);
+            position = Math.min(limit, stop + 1);
         }
         length -= nulRunBytes == HOLE_BYTES ? nulRunBytes : 0;
-        return length == 0 && !ended ? null : text(line, 0, length, charset);
+        return length == 0 && !ended ? null : text(line, 0, length);
     }
 
     private String takeFullPart(int length) {
         appendToLine(length, LINE_BYTES_MAX - length);
         position += LINE_BYTES_MAX - length;
-        int end = lastCharacterBoundary(line, LINE_BYTES_MAX, charset);
-        String part = text(line, 0, end, charset);
+        int end = lastCharacterBoundary(line, LINE_BYTES_MAX);
+        String part = text(line, 0, end);
         carriedBytes = LINE_BYTES_MAX - end;
         System.arraycopy(line, end, line, 0, carriedBytes);
         hasRest = true;
@@ -142,11 +107,7 @@ public final class LogLineReader {
     }
 
     /** Returns {@code end}, or the start of the character that it splits. At least three bytes must precede it. */
-    public static int lastCharacterBoundary(byte[] bytes, int end, Charset charset) {
-        if (!charset.equals(UTF_8)) {
-            int highByte = bytes[charset.equals(UTF_16LE) ? end - 1 : end - 2] & 0xff;
-            return Character.isHighSurrogate((char) (highByte << 8)) ? end - 2 : end;
-        }
+    public static int lastCharacterBoundary(byte[] bytes, int end) {
         for (int back = 1; back <= 3; back++) {
             // The leading ones of a byte give the length of the character that it starts; one means that it starts
             // none.
@@ -159,8 +120,8 @@ public final class LogLineReader {
     }
 
     /** The text of one line without its line feed, for readers that find the ends of lines themselves. */
-    public static String text(byte[] bytes, int from, int length, Charset charset) {
-        return cleaned(decodeWithFallback(bytes, from, length, charset));
+    public static String text(byte[] bytes, int from, int length) {
+        return cleaned(decodeBytes(bytes, from, length));
     }
 
     private void appendToLine(int offset, int count) {
@@ -177,63 +138,28 @@ public final class LogLineReader {
     }
 
     private boolean isNulAt(int index) {
-        int last = index + terminator.length - 1;
-        return last < limit && buffer[index] == 0 && buffer[last] == 0;
+        return index < limit && buffer[index] == 0;
     }
 
     private int nextTerminatorOrNul() {
-        int last = terminator.length - 1;
-        // Skip eight bytes at a time, which keeps UTF-16 aligned. The OR yields the terminator's nonzero byte in either
-        // byte order.
-        int from = SwarByteSearch.skipWithout(buffer, position, limit, terminator[0] | terminator[last]);
-        for (int i = from; i + last < limit; i += terminator.length) {
-            if ((buffer[i] == terminator[0] && buffer[i + last] == terminator[last]) || isNulAt(i)) {
-                return i;
-            }
+        int index = SwarByteSearch.skipWithout(buffer, position, limit, terminator);
+        while (index < limit && buffer[index] != terminator && buffer[index] != 0) {
+            index++;
         }
-        return limit;
+        return index;
     }
 
     /**
-     * Decodes a line, falling back from UTF-8 to Windows-1252. The choice is per line, because programs with different
-     * encodings can share a file.
+     * Decodes bytes. This is a separate method so that the web console's build can substitute the browser's decoder.
      */
-    private static String decodeWithFallback(byte[] line, int from, int length, Charset charset) {
-        String text = decodeBytes(line, from, length, charset);
-        if (text.indexOf(REPLACEMENT) < 0 || !charset.equals(UTF_8)) {
-            return text;
-        }
-        // If re-encoding gives the same bytes, the replacement characters were in the log itself.
-        byte[] reencoded = text.getBytes(UTF_8);
-        return isMostlyValid(text) || Arrays.equals(reencoded, 0, reencoded.length, line, from, from + length)
-                ? text
-                : decodeBytes(line, from, length, WINDOWS);
-    }
-
-    /**
-     * Whether at least half of the non-ASCII characters are valid UTF-8. Truncation can split a UTF-8 character, while
-     * Windows-1252 text is rarely valid UTF-8 by chance.
-     */
-    private static boolean isMostlyValid(String text) {
-        int validMinusInvalid = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char each = text.charAt(i);
-            validMinusInvalid += each == REPLACEMENT ? -1 : each >= 0x80 ? 1 : 0;
-        }
-        return validMinusInvalid >= 0;
-    }
-
-    /**
-     * Decodes bytes. This is a separate method so that the web console's build can substitute the browser's decoders.
-     */
-    private static String decodeBytes(byte[] bytes, int from, int length, Charset charset) {
-        return new String(bytes, from, length, charset);
+    private static String decodeBytes(byte[] bytes, int from, int length) {
+        return new String(bytes, from, length, UTF_8);
     }
 
     /**
      * Strips colours, trailing carriage returns and a byte order mark, which concatenated files can have on any line.
      */
-    private static String cleaned(String text) {
+    public static String cleaned(String text) {
         int from = !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? 1 : 0;
         int end = text.length();
         // A program on Windows that writes CRLF to a text file gives CR, CR and LF.

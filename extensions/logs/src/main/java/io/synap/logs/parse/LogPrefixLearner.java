@@ -48,8 +48,7 @@ final class LogPrefixLearner {
 
     /**
      * A saved group has one digit each for key, separator, column count and closing character, two for the sample size,
-     * and one for the level flag. The separator's digit also holds the level index, times {@link #SEPARATOR_COUNT}, which
-     * older releases ignore.
+     * and one for the level flag. The separator's digit also holds the level index, times {@link #SEPARATOR_COUNT}.
      */
     private static final int SAVED_GROUP_CHARS = 7;
 

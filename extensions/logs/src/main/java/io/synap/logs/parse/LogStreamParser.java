@@ -36,7 +36,7 @@ public final class LogStreamParser {
 
     private final ProgramOutput stdout;
     private final ProgramOutput stderr;
-    /** The per-container state by name, least recently used first. It is not included in {@link #save}. */
+    /** The per-container state by name, least recently used first. */
     private final Map<String, ProgramOutput> containers = new LinkedHashMap<>();
 
     private final TimestampParser timestampParser = new TimestampParser();
@@ -212,14 +212,17 @@ public final class LogStreamParser {
             return entryBuilder.isFromStandardError() ? stderr : stdout;
         }
         ProgramOutput cached = containers.remove(entryBuilder.container);
-        ProgramOutput containerOutput = cached != null
-                ? cached
-                : new ProgramOutput(new LogFormatDetector(timestampParser, new LogPrefixLearner(""), projectFormats));
+        ProgramOutput containerOutput = cached != null ? cached : newContainerOutput("");
         containers.put(entryBuilder.container, containerOutput);
         if (containers.size() > CONTAINERS_MAX) {
             containers.remove(containers.keySet().iterator().next());
         }
         return containerOutput;
+    }
+
+    private ProgramOutput newContainerOutput(String savedHeaders) {
+        return new ProgramOutput(
+                new LogFormatDetector(timestampParser, new LogPrefixLearner(savedHeaders), projectFormats));
     }
 
     /** Finishes parsing and learns from the whole batch, and then checks each entry against what was learned. */
@@ -241,6 +244,9 @@ public final class LogStreamParser {
             if (needsLevelColumn(each)) {
                 each.entryBuilder.level = each.output.levels.levelOf(firstLineOf(each, lines), each.entryBuilder.level);
             }
+            if (!each.isContinuation && each.entryBuilder.timeNanos != 0) {
+                resolveRepeatedHour(each.entryBuilder, each.output, nowMillis);
+            }
             // Whole entries of one stream can come from many senders, each with its own clock.
             if (!each.isContinuation && !each.isWhole) {
                 each.output.structure.check(each.entryBuilder);
@@ -249,6 +255,21 @@ public final class LogStreamParser {
         stdout.endBatch(nowMillis);
         stderr.endBatch(nowMillis);
         containers.values().forEach(each -> each.endBatch(nowMillis));
+    }
+
+    private void resolveRepeatedHour(LogEntryBuilder entry, ProgramOutput origin, long nowMillis) {
+        long seconds = entry.timeNanos / EpochTime.NANOS_PER_SECOND;
+        int overlapSeconds = timestampParser.overlapSecondsOf(seconds);
+        if (overlapSeconds > 0) {
+            long shiftSeconds = origin.repeatedHour.shiftOf(seconds, overlapSeconds, nowMillis / 1000);
+            long shiftNanos = shiftSeconds * EpochTime.NANOS_PER_SECOND;
+            entry.wrapperTimeNanos += entry.wrapperTimeNanos == entry.timeNanos ? shiftNanos : 0;
+            entry.timeNanos += shiftNanos;
+            seconds += shiftSeconds;
+        }
+        if (origin.structure.isOnTimeline(entry)) {
+            origin.repeatedHour.advance(seconds);
+        }
     }
 
     private List<ParsedLogEntry> buildEntries(List<EntryStart> entryStarts, List<RawLogLine> lines) {
@@ -414,6 +435,45 @@ public final class LogStreamParser {
         char dateOrder = timestampParser.dateOrder.save();
         return "" + output.multilineDetector.save() + (output == stderr ? Character.toUpperCase(dateOrder) : dateOrder)
                 + prefixLearner.save();
+    }
+
+    /**
+     * Serializes the state that {@link #save} lacks, with a row for stdout, for stderr, and for each container. A row that
+     * is still in its initial state is empty.
+     */
+    public String saveOutputs() {
+        String errors = stderr.save();
+        StringBuilder saved = new StringBuilder(stdout.save()).append('\n');
+        saved.append(errors.equals(new ProgramOutput(formatDetector).save()) ? "" : errors);
+        containers.forEach((name, each) -> saved.append('\n')
+                .append(SavedValues.of(name.replace('\t', ' '), each.formats.prefixLearner.save(), each.save())));
+        return saved.toString();
+    }
+
+    /** @param saved the result of {@link #saveOutputs}, or empty. Call before the first batch. */
+    public void restoreOutputs(String saved) {
+        String[] rows = saved.split("\n", -1);
+        for (int i = 0; i < rows.length; i++) {
+            SavedValues row = new SavedValues(rows[i]);
+            if (i >= 2) {
+                String name = row.nextText();
+                ProgramOutput container = newContainerOutput(row.nextText());
+                container.restore(row);
+                containers.put(name, container);
+            } else if (!rows[i].isEmpty()) {
+                (i == 0 ? stdout : stderr).restore(row);
+            }
+        }
+    }
+
+    /** The last {@code #Fields} line; empty if there was none. Unlike the other state, it cannot be learned again. */
+    public String columnDirective() {
+        return formatDetector.directives.directive();
+    }
+
+    /** @param directive the result of {@link #columnDirective} */
+    public void restoreColumnDirective(String directive) {
+        formatDetector.directives.readDirective(directive);
     }
 
     /** The estimated heap usage. */

@@ -15,6 +15,7 @@ final class ProgramOutput {
     final PrefixedTraceDetector prefixedTraces = new PrefixedTraceDetector();
     final MultilineDetector multilineDetector = new MultilineDetector();
     final LevelColumnLearner levels = new LevelColumnLearner();
+    final RepeatedHourResolver repeatedHour = new RepeatedHourResolver();
     final LogFormatDetector formats;
     /** The fields that a continuation inherits. */
     final LogEntryBuilder last = new LogEntryBuilder("");
@@ -152,5 +153,34 @@ final class ProgramOutput {
         structure.endBatch(nowMillis * 1_000_000);
         prefixedTraces.releaseLastLine();
         formats.releaseLastLine();
+    }
+
+    /** Returns what was learned from the entries, and the state of the last one, as {@link SavedValues}. */
+    String save() {
+        return SavedValues.of(
+                structure.save(),
+                levels.save(),
+                repeatedHour.save(),
+                multilineDetector.save(),
+                last.timeNanos,
+                last.level.name(),
+                openLines,
+                openEntry != null && openEntry.format.isBuiltIn,
+                openEntry == null ? "" : openEntry.format.name);
+    }
+
+    void restore(SavedValues saved) {
+        structure.restore(saved);
+        levels.restore(saved);
+        repeatedHour.restore(saved);
+        multilineDetector.restore(CharScanner.at(saved.nextText(), 0));
+        last.timeNanos = saved.nextLong();
+        last.level = LogEntryLevel.valueOf(saved.nextText());
+        openLines = saved.nextInt();
+        boolean isBuiltIn = saved.nextFlag();
+        LogEntryBuilder header = new LogEntryBuilder("");
+        header.timeNanos = last.timeNanos;
+        header.level = last.level;
+        openEntry = formats.reopenEntry(saved.nextText(), isBuiltIn, header);
     }
 }

@@ -115,6 +115,11 @@ final class StreamStructure {
                 && (entry.level != LogEntryLevel.UNKNOWN || !hasLevelColumn());
     }
 
+    /** Whether the entry has a time that the next entries follow. Until the shape is known, every time counts. */
+    boolean isOnTimeline(LogEntryBuilder entry) {
+        return voteMargin < VOTE_MARGIN_MIN ? entry.timeNanos != 0 : isRegular(entry);
+    }
+
     /** Takes the batch's entries in order, and corrects the irregular ones once both neighbours are known. */
     void check(LogEntryBuilder entry) {
         if (!isRegular(entry)) {
@@ -192,5 +197,30 @@ final class StreamStructure {
                 shiftNanos = shift;
             }
         }
+    }
+
+    String save() {
+        return SavedValues.of(
+                entriesWithHeader,
+                entriesWithoutHeader,
+                shape,
+                voteMargin,
+                entriesWithShape,
+                entriesWithLevel,
+                backwardJumps,
+                lastNanos,
+                shiftNanos);
+    }
+
+    void restore(SavedValues saved) {
+        entriesWithHeader = saved.nextInt();
+        entriesWithoutHeader = saved.nextInt();
+        shape = saved.nextInt();
+        voteMargin = saved.nextInt();
+        entriesWithShape = saved.nextInt();
+        entriesWithLevel = saved.nextInt();
+        backwardJumps = saved.nextInt();
+        lastNanos = saved.nextLong();
+        shiftNanos = saved.nextLong();
     }
 }

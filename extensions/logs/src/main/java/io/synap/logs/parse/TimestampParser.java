@@ -6,6 +6,9 @@ import java.time.Month;
 import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +59,9 @@ public final class TimestampParser {
     private static final int HOUR_SECONDS = 3_600;
     private static final int QUARTER_HOUR_SECONDS = 900;
 
+    /** No zone sets its clocks back further at the end of daylight saving time. */
+    private static final int OVERLAP_SECONDS_MAX = 2 * HOUR_SECONDS;
+
     /** The maximum forward skew of a timestamp without a year, which allows for a wrong zone or clock. */
     private static final int FUTURE_TOLERANCE_SECONDS = 2 * DAY_SECONDS;
 
@@ -102,6 +108,13 @@ public final class TimestampParser {
     private long cachedQuarterHour = NONE;
 
     private int cachedOffsetSeconds;
+    /** The distance to the second occurrence of that quarter hour; 0 if it occurs once. */
+    private int cachedOverlapSeconds;
+    /** The same for the time that was scanned with the name of a region. */
+    private int regionOverlapSeconds;
+
+    /** Maps the first occurrence of each repeated local time in this batch to the distance of its second one. */
+    private final Map<Long, Integer> overlaps = new HashMap<>();
 
     TimestampParser() {}
 
@@ -134,9 +147,17 @@ public final class TimestampParser {
         lastDatelessSeconds = lastDatelessSeconds == 0 ? lastSeconds : lastDatelessSeconds;
     }
 
-    /** Drops the reference to the last line. */
+    /** Drops the reference to the last line, and the repeated times of its batch. */
     void releaseLastLine() {
         reset("", 0);
+        if (!overlaps.isEmpty()) {
+            overlaps.clear();
+        }
+    }
+
+    /** The distance to the second occurrence of a time that this batch has written as a local time; otherwise 0. */
+    int overlapSecondsOf(long epochSeconds) {
+        return overlaps.isEmpty() ? 0 : overlaps.getOrDefault(epochSeconds, 0);
     }
 
     long parse(String value) {
@@ -291,13 +312,27 @@ public final class TimestampParser {
     private long toEpochSeconds(long epochDay) {
         long local = epochDay * DAY_SECONDS + secondOfDay;
         if (offsetSeconds != NONE) {
-            return local - offsetSeconds;
+            return rememberOverlap(local - offsetSeconds, regionOverlapSeconds);
         }
         if (local / QUARTER_HOUR_SECONDS != cachedQuarterHour) {
             cachedQuarterHour = local / QUARTER_HOUR_SECONDS;
             cachedOffsetSeconds = TimeZoneOffsets.offsetOf(zone, local);
+            cachedOverlapSeconds = overlapAt(local, cachedOffsetSeconds, each -> TimeZoneOffsets.offsetOf(zone, each));
         }
-        return local - cachedOffsetSeconds;
+        return rememberOverlap(local - cachedOffsetSeconds, cachedOverlapSeconds);
+    }
+
+    /** A zone gives a repeated time its earlier offset, so the time is repeated if the offset falls within that much. */
+    private static int overlapAt(long local, int offset, LongToIntFunction offsets) {
+        int fall = offset - offsets.applyAsInt(local + OVERLAP_SECONDS_MAX);
+        return fall > 0 && offsets.applyAsInt(local + fall) != offset ? fall : 0;
+    }
+
+    private long rememberOverlap(long epochSeconds, int overlapSeconds) {
+        if (overlapSeconds > 0) {
+            overlaps.put(epochSeconds, overlapSeconds);
+        }
+        return epochSeconds;
     }
 
     private void reset(String line, int from) {
@@ -307,6 +342,7 @@ public final class TimestampParser {
         shape = Shape.NO_DATE;
         year = NONE;
         offsetSeconds = NONE;
+        regionOverlapSeconds = 0;
         hasLearnedOrder = false;
         secondOfDay = 0;
         nanoOfSecond = 0;
@@ -565,7 +601,11 @@ public final class TimestampParser {
         position = peek() == '/' && year != NONE && isValidDate() ? TimeZoneOffsets.regionEnd(text, start) : start;
         if (position > start) {
             long local = LocalDate.of(year, month, day).toEpochDay() * DAY_SECONDS + secondOfDay;
-            offsetSeconds = TimeZoneOffsets.ofRegion(text.substring(start, position), local);
+            String region = text.substring(start, position);
+            offsetSeconds = TimeZoneOffsets.ofRegion(region, local);
+            regionOverlapSeconds = offsetSeconds == NONE
+                    ? 0
+                    : overlapAt(local, offsetSeconds, each -> TimeZoneOffsets.ofRegion(region, each));
         }
         return position > start && offsetSeconds != NONE;
     }

@@ -2,13 +2,20 @@ package io.synap.logs.parse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.text.TextEncoding;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipException;
 import org.junit.jupiter.api.Test;
 
 class LogFileReaderTest {
@@ -59,7 +66,8 @@ class LogFileReaderTest {
         }
         for (String file : files) {
             for (String charset : List.of("UTF-8", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "windows-1252")) {
-                assertThat(read(file.getBytes(Charset.forName(charset))))
+                InputStream encoded = new ByteArrayInputStream(file.getBytes(Charset.forName(charset)));
+                assertThat(read(TextEncoding.named(charset).toUtf8(encoded).readAllBytes()))
                         .as("%s in %s", file, charset)
                         .containsExactly(A, B);
             }
@@ -164,5 +172,19 @@ class LogFileReaderTest {
                         .contains("10:00:01Z");
             }
         }
+    }
+
+    @Test
+    void damagedSecondGzipMemberIsAnError() throws IOException {
+        ByteArrayOutputStream member = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(member)) {
+            out.write("first\n".getBytes(UTF_8));
+        }
+        byte[] file = Arrays.copyOf(member.toByteArray(), 2 * member.size());
+        System.arraycopy(file, 0, file, member.size(), member.size());
+        assertThat(read(file)).containsExactly("first", "first");
+
+        file[member.size() + 1]++;
+        assertThatThrownBy(() -> read(file)).isInstanceOf(ZipException.class);
     }
 }

@@ -4,16 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogLineReaderTest {
     private static List<String> lines(LogLineReader reader) throws IOException {
@@ -29,19 +27,11 @@ class LogLineReaderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "UTF-8,false",
-        "UTF-8,true",
-        "UTF-16LE,false",
-        "UTF-16LE,true",
-        "UTF-16BE,false",
-        "UTF-16BE,true",
-        "windows-1252,false"
-    })
-    void detectsEncodingWithAndWithoutBom(Charset charset, boolean withMark) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void byteOrderMarkAndCarriageReturnsAreStripped(boolean withMark) throws IOException {
         // Longer than the reader's buffer.
         String text = (withMark ? "\uFEFF" : "") + "Größe 5 €\r\n\n".repeat(10_000) + "end";
-        List<String> lines = lines(text.getBytes(charset));
+        List<String> lines = lines(text.getBytes(UTF_8));
         assertThat(lines)
                 .hasSize(20_001)
                 .startsWith("Größe 5 €", "")
@@ -50,20 +40,15 @@ class LogLineReaderTest {
     }
 
     @Test
-    void decompressesGzipAndStripsAnsiColors() throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (GZIPOutputStream out = new GZIPOutputStream(bytes)) {
-            out.write("\033[1;31mERROR\033[0m ü \uFFFD\n".getBytes(UTF_8));
-        }
-        assertThat(lines(bytes.toByteArray())).containsExactly("ERROR ü \uFFFD");
+    void ansiColorsAreStripped() throws IOException {
+        assertThat(lines("\033[1;31mERROR\033[0m ü \uFFFD\n".getBytes(UTF_8))).containsExactly("ERROR ü \uFFFD");
     }
 
-    @ParameterizedTest
-    @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void longLineIsReturnedInPartsOfWholeCharacters(String charset) throws IOException {
+    @Test
+    void longLineIsReturnedInPartsOfWholeCharacters() throws IOException {
         String line = "a" + "ü€😀".repeat(500_000);
         LogLineReader reader = new LogLineReader(
-                new ByteArrayInputStream(("\uFEFF" + line + "\nnext\n").getBytes(Charset.forName(charset))));
+                new ByteArrayInputStream(("\uFEFF" + line + "\nnext\n").getBytes(UTF_8)));
         List<StringBuilder> lines = new ArrayList<>();
 
         for (String part = reader.next(); part != null; part = reader.next()) {
@@ -81,22 +66,22 @@ class LogLineReaderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8,64", "UTF-8,200001", "UTF-16LE,32", "UTF-16BE,70000"})
-    void runOfNulBytesEndsTheLineWithoutLosingLaterLines(Charset charset, int zeros) throws IOException {
+    @ValueSource(ints = {64, 200_001})
+    void runOfNulBytesEndsTheLineWithoutLosingLaterLines(int zeros) throws IOException {
         String hole = "\0".repeat(zeros);
         String text = "\uFEFFfirst\n" + hole + "second\ntorn" + hole + "one\0zero\n" + hole;
-        LogLineReader reader = new LogLineReader(new ByteArrayInputStream(text.getBytes(charset)));
+        LogLineReader reader = new LogLineReader(new ByteArrayInputStream(text.getBytes(UTF_8)));
 
         assertThat(lines(reader)).containsExactly("first", "second", "torn", "one\0zero");
     }
 
     @Test
-    void truncatedUtf8CharacterDoesNotTriggerCharsetFallback() throws IOException {
+    void invalidBytesBecomeTheReplacementCharacter() throws IOException {
         byte[] line = "Größe €".getBytes(UTF_8);
 
         assertThat(lines(Arrays.copyOf(line, line.length - 1))).containsExactly("Größe \uFFFD");
-        assertThat(lines("„groß“ für".getBytes(Charset.forName("windows-1252"))))
-                .containsExactly("„groß“ für");
+        assertThat(lines("für".getBytes(Charset.forName("windows-1252"))))
+                .containsExactly("f\uFFFDr");
     }
 
     @Test

@@ -123,9 +123,7 @@ public final class BoundedJsonParser {
         return new InputStreamReader(new ByteArrayInputStream(bytes), StandardCharsets.UTF_8.newDecoder());
     }
 
-    /**
-     * Converts a body to UTF-8 if it starts with a byte-order mark or looks like UTF-16. JSON itself starts with ASCII.
-     */
+    /** Converts a body to UTF-8 if it starts with a byte-order mark. JSON itself starts with ASCII. */
     private static byte[] toUtf8(byte[] body) {
         // Two leading non-zero ASCII bytes rule out both a byte-order mark and UTF-16.
         if (body.length < 2 || (body[0] > 0 && body[1] > 0)) {

@@ -8,11 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The ingest of exports, and the warnings about unparsed or truncated files. */
 class LogFileResultsTest {
@@ -42,7 +45,7 @@ class LogFileResultsTest {
                 "{\"events\":[" + entry + "]}",
                 "timestamp;level;message\n2026-03-01T10:00:00Z;ERROR;\"a; b\n\tat C\"")) {
             server.post(path(project) + "/logs", file).ok();
-            server.send("POST", path(project) + "/logs", file.getBytes(StandardCharsets.UTF_16LE))
+            server.send("POST", path(project) + "/logs", file.getBytes(StandardCharsets.UTF_16))
                     .ok();
             assertThat(upload("export", file).has("warnings")).isFalse();
         }
@@ -83,5 +86,21 @@ class LogFileResultsTest {
                 .isTrue();
         server.delete(path(project) + "/files/" + large.path("id").asText()).ok();
         assertThat(analyse("{}").at("/summary/partial").isNull()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/files?wait=true&", "/logs?"})
+    void textIsReadInItsEncodingAndInvalidTextNamesTheOption(String route) {
+        byte[] log = "2026-03-01 10:00:00 INFO 表\n2026-03-01 10:00:01 INFO ok\n".getBytes(Charset.forName("Shift_JIS"));
+        String path = path(project) + route;
+
+        assertThat(server.send("POST", path + "encoding=Shift_JIS", log).ok().has("warnings")).isFalse();
+        assertThat(server.send("POST", path + "encoding=UTF-8", log).ok().at("/warnings/0").asText())
+                .contains("invalid text (U+FFFD or NUL): 1.", "'encoding'");
+        assertThat(server.send("POST", path + "encoding=ansi", log).text()).contains("'ansi' is not an encoding");
+
+        assertThat(records(project, 4))
+                .map(each -> each.path("message").asText())
+                .containsExactly("表", "ok", "\uFFFD\\", "ok");
     }
 }

@@ -20,6 +20,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -161,7 +162,7 @@ class LogSourcesTest {
             for (int i = 0; i < 32; i++) {
                 // Stored directly, so that they do not run.
                 LogSourceDefinition stored = new LogSourceDefinition(
-                        "other", "s" + i, "s", "command", "", 0, "", "", "hello", "", Map.of(), 0, false, 1, 0);
+                        "other", "s" + i, "s", "command", "", 0, "", "", "hello", "", Map.of(), 0, false, 1, 0, null);
                 own.store().metadata().put(LogSourceDefinition.KIND, "other", stored.id(), stored);
             }
             assertThat(create("'type':'command','command':'hello'").code()).isEqualTo("LIMIT_REACHED");
@@ -364,5 +365,23 @@ class LogSourcesTest {
             assertThat(second.store().counters().runningSources).hasValue(1);
             assertThat(second.store().counters().failingSources).hasValue(1);
         }
+    }
+
+    @Test
+    void sourcesReadTheirEncodingAndNameTheOptionForInvalidText() throws IOException {
+        Charset cyrillic = Charset.forName("windows-1251");
+        Path file = Files.writeString(server.folder().resolve(project + ".log"), "файл\n", cyrillic);
+        int port = TestPorts.free();
+
+        create("'id':'f','type':'file','encoding':'windows-1251','path':'" + file + "'").ok();
+        create("'id':'wrong','type':'file','path':'" + file + "'").ok();
+        create("'id':'s','type':'syslog','encoding':'windows-1251','port':" + port).ok();
+        send(port, "сеть".getBytes(cyrillic));
+
+        awaitBodies("файл", "сеть", "\uFFFD".repeat(4));
+        until(() -> assertThat(server.get(path("/wrong")).text()).contains("\"invalid_text\":1", "'encoding'"));
+        assertThat(server.get(path("/f")).text()).contains("windows-1251").doesNotContain("invalid_text");
+        assertThat(create("'type':'syslog','encoding':'UTF-16LE','port':" + port).text()).contains("framed in ASCII");
+        assertThat(create("'type':'gelf','encoding':'UTF-8','port':" + port).text()).contains("has no encoding");
     }
 }

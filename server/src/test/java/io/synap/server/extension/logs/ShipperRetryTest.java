@@ -47,6 +47,34 @@ class ShipperRetryTest {
         assertThat(stored(6)).containsOnly("paid");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+        /gelf | {'short_message':'paid','timestamp':1772359200.FRACTION}
+        /_bulk | {'index':{}}^{'@timestamp':'2026-03-01T10:00:00.FRACTIONZ','message':'paid'}
+        """)
+    void requestWithoutIdsIsStoredOnceIfItSpansTwoPreciseTimes(String route, String entry) {
+        String first = entry.replace('^', '\n').replace("FRACTION", "125") + "\n";
+        String second = entry.replace('^', '\n').replace("FRACTION", "250") + "\n";
+
+        post(route, first + second);
+        post(route, first + second);
+        // A program can log these twice within a millisecond.
+        post(route, second + second);
+        post(route, second + second);
+
+        assertThat(stored(6)).allMatch(body -> body.contains("paid"));
+    }
+
+    @Test
+    void pushIsStoredOnceForItsBatchId() {
+        post("/logs?batch_id=a", "['paid']");
+        post("/logs?batch_id=a", "['paid']");
+        post("/logs?batch_id=a", "['sent']");
+        post("/logs?batch_id=b", "['paid']");
+
+        assertThat(stored(3)).containsExactly("paid", "sent", "paid");
+    }
+
     @Test
     void equalRequestsWithoutTimestampsAreAllStored() {
         post(LOKI, "{'streams':[{'values':[['0','paid']]}]}");

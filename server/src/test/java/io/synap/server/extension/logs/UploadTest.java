@@ -13,6 +13,8 @@ import java.net.Socket;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class UploadTest {
     private static final String LINES = IntStream.range(0, 4000)
@@ -66,13 +68,28 @@ class UploadTest {
     }
 
     @Test
-    void abortedUploadIsMarkedFailedAndReportsStoredLineCount() throws IOException {
+    void retryOfAnAbortedUploadStoresEachLineOnce() throws IOException {
         halfAnUpload().close();
-
         Eventually.until(() -> newest().get("status").asText().equals("failed"));
-        int kept = newest().get("lines").asInt();
-        Eventually.until(() -> newest().get("lines_processed").asInt() == kept);
-        assertThat(records()).isEqualTo(kept).isPositive();
+
+        server.post(files + "?wait=true", LINES).ok();
+
+        assertThat(records()).isEqualTo(4000);
+        Eventually.until(() -> server.get(project + "/patterns").ok().at("/data/0/count").asInt() == 4000);
+        assertThat(server.get(files + "?status=failed").ok().at("/data/0/lines").asInt()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 3"})
+    void nextUploadRemovesTheLinesOfAnAtomicUploadThatACrashHasInterrupted(boolean isAtomic, int records) {
+        String file = server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
+        UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, isAtomic);
+        server.store().metadata().put(UploadedFileMetadata.KIND, id, file, interrupted);
+
+        server.post(files + "?wait=true", "three").ok();
+
+        assertThat(records()).isEqualTo(records);
+        assertThat(server.get(files + "/" + file).ok().get("status").asText()).isEqualTo("failed");
     }
 
     @Test
@@ -83,7 +100,7 @@ class UploadTest {
                         UploadedFileMetadata.KIND,
                         id,
                         "file-1",
-                        new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0));
+                        new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0, true));
 
         assertThat(server.get(files + "/file-1").ok().get("status").asText()).isEqualTo("failed");
     }
@@ -168,7 +185,7 @@ class UploadTest {
             assertThat(strict.get(own + "/files?status=failed").ok().get("data").findValuesAsText("error"))
                     .containsExactly("the scanner has refused the file: VIRUS");
 
-            // The failure of a scanner can be repeated, unless an earlier file of the form is stored.
+            // The failure of a scanner can be repeated, and an earlier file of the form is discarded.
             assertThat(strict.post(own + "/files", "FAULT").status()).isEqualTo(503);
             String part = "--b\r\nContent-Disposition: form-data; name=file\r\n\r\n%s\r\n";
             JsonNode problem = strict.post(
@@ -178,7 +195,9 @@ class UploadTest {
                             "multipart/form-data; boundary=b")
                     .json();
             assertThat(problem.get("retry_is_safe").asBoolean()).isFalse();
-            assertThat(problem.get("detail").asText()).contains("scanner has failed (1 line is kept as file-");
+            assertThat(problem.get("detail").asText()).contains("scanner has failed (the stored lines are discarded");
+            strict.post(own + "/files?wait=true", "last").ok();
+            assertThat(strict.get(own + "/logs").ok().findValuesAsText("body")).containsExactly("last", "clean");
         }
     }
 }

@@ -199,7 +199,7 @@ final class HttpSemanticsTest {
                         .statusCode())
                 .isEqualTo(200);
         server.send("PUT /api/v1/kv/\u20ac", "wide");
-        byte[] wide = "{\"keys\":[\"\u20ac\"]}".getBytes(StandardCharsets.UTF_16BE);
+        byte[] wide = "{\"keys\":[\"\u20ac\"]}".getBytes(StandardCharsets.UTF_16);
         assertThat(HttpServerFixture.text(server.send("POST /api/v1/kv/mget", wide)))
                 .contains("\"wide\"");
         assertThat(status("POST /api/v1/kv/mget", "content-type", "application/json; charset=utf-16"))

@@ -5,10 +5,12 @@ import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 import io.synap.extension.http.DecompressingInputStream;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Locale;
 import java.util.function.LongConsumer;
 
@@ -110,6 +112,18 @@ public final class CompressedRequestBody {
         }
         reserveHeap.accept(size);
         return head(size);
+    }
+
+    /** Returns the content in UTF-8. The size limit applies to the result too. */
+    CompressedRequestBody toUtf8(TextEncoding encoding) throws IOException {
+        byte[] text;
+        try (InputStream in = encoding.toUtf8(open())) {
+            text = allocate(checkLength(in.transferTo(OutputStream.nullOutputStream())));
+        }
+        try (InputStream in = encoding.toUtf8(open())) {
+            in.readNBytes(text, 0, text.length);
+        }
+        return new CompressedRequestBody(text, "", bytesMax, reserveHeap);
     }
 
     /** Reserves heap for an array and allocates it, for callers that use another compression codec. */

@@ -6,11 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.Sha256;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.parse.TimestampParser;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.ZoneOffset;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +27,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
 
     private static final Set<String> ACTIONS = Set.of("index", "create", "update", "delete");
     private static final String RSYSLOG_TIME = "timereported";
+    private static final Set<String> TIME_FIELDS = Set.of("@timestamp", "timestamp", "time", RSYSLOG_TIME);
     /** The Elasticsearch version to report. Clients choose their request format by it. */
     private static final String VERSION = "8.19.0";
     /** Heap bytes reserved per response character: the buffer grows by doubling and is copied twice. */
@@ -63,6 +67,10 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
                     && (action == null
                             ? parseAction(body, documentStart, index) == null
                             : !action.name().equals("delete"));
+            if (hasDocument && action != null && action.id().isEmpty()) {
+                ingestBatch.deduplicateIfTimesDiffer(
+                        () -> timeNanosOf(body, documentStart), () -> index + Sha256.hex(body));
+            }
             // Adds the line. The result is the reason for its rejection, or null.
             String error = ingestBatch.read(
                     () -> identified(toLogLine(action, body, hasDocument ? documentStart : -1), action, ingestBatch));
@@ -87,6 +95,22 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         String document = action.name().equals("create") ? "" : line.text();
         return line.withDeduplicationKey(ingestBatch.deduplicationKey(
                 action.index().length() + " " + action.id().length() + " " + action.index() + action.id() + document));
+    }
+
+    /** Returns the time of a document; 0 if it has none in a usual field, or if it is malformed. */
+    private static long timeNanosOf(byte[] body, int documentStart) {
+        try {
+            for (LazyJsonValue field : LazyJsonValue.parseSingleObject(
+                            body, documentStart, LazyJsonValue.lineEnd(body, documentStart))
+                    .members()) {
+                if (TIME_FIELDS.contains(field.name())) {
+                    return TimestampParser.parse(field.text(), ZoneOffset.UTC, System.currentTimeMillis());
+                }
+            }
+            return 0;
+        } catch (SynapException e) {
+            return 0;
+        }
     }
 
     /** Skips empty lines. */

@@ -2,7 +2,9 @@ package io.synap.logs.ingest.shipper;
 
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.Sha256;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
@@ -47,7 +49,11 @@ final class GelfHttpProtocol implements IngestProtocol {
         for (int position = LazyJsonValue.skipBlanks(body, from, to); position < to; ) {
             LazyJsonValue value = LazyJsonValue.parseFirstValue(body, position, to);
             for (LazyJsonValue message : value.isArray() ? value.elements() : List.of(value)) {
-                ingestBatch.read(() -> GelfDecoder.decode(message));
+                ingestBatch.read(() -> {
+                    RawLogLine line = GelfDecoder.decode(message);
+                    ingestBatch.deduplicateIfTimesDiffer(line::timeNanos, () -> Sha256.hex(body));
+                    return line;
+                });
             }
             position = LazyJsonValue.skipBlanks(body, value.end(), to);
         }

@@ -7,6 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +22,19 @@ public final class LogIngestBatch {
      */
     private static final int GROUPS_MAX = 2 * LINES_MAX;
 
+    private static final long NANOS_PER_SECOND = 1_000_000_000;
+
     private final LogIngester ingester;
     private final IngestHeapBudget.Reservation heap;
     private final List<Reason> reasons = new ArrayList<>();
     private long rejected;
     private long groups;
     private long batchBytes;
+
+    /** The first time with a fraction of a second; 0 if there is none yet. */
+    private long firstPreciseNanos;
+
+    private boolean isIdentifiedByTimes;
 
     /** @param index the zero-based index of the line in the request */
     public record Reason(long index, String message) {}
@@ -106,6 +114,30 @@ public final class LogIngestBatch {
     /** See {@link LogIngester#deduplicateByContent}. */
     void deduplicateByContent(byte[] body) {
         ingester.deduplicateByContent(body);
+    }
+
+    /**
+     * Takes the time of the next line. Once two precise times differ, a request with the same content is a repetition,
+     * because a sender's later requests have later times. A single time proves nothing: a program can log the same
+     * message twice within one tick of its clock.
+     *
+     * @param timeNanos the time, or 0 if the line has none; asked for only until the request is identified
+     */
+    void deduplicateIfTimesDiffer(LongSupplier timeNanos, Supplier<String> contentDigest) {
+        long nanos = isIdentifiedByTimes ? 0 : timeNanos.getAsLong();
+        if (nanos % NANOS_PER_SECOND == 0) {
+            return;
+        }
+        firstPreciseNanos = firstPreciseNanos == 0 ? nanos : firstPreciseNanos;
+        isIdentifiedByTimes = nanos != firstPreciseNanos;
+        if (isIdentifiedByTimes) {
+            ingester.deduplicateById(contentDigest.get());
+        }
+    }
+
+    /** The number of lines whose encoding may be wrong. */
+    long invalidLines() {
+        return ingester.problemCount(IngestProblem.INVALID_TEXT);
     }
 
     /** See {@link LogIngester#deduplicateById}. */

@@ -4,17 +4,22 @@ import static io.synap.logs.descriptor.LogCommandFields.SOURCE;
 import static io.synap.logs.descriptor.LogIngestDescriptors.LINES;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.StorageErrorMapper;
+import io.synap.extension.text.Sha256;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LogIngestDescriptors;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.InvalidTextCounter;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -76,9 +81,20 @@ public final class LogLineIngestCommands {
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {
         try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
+            TextEncoding encoding = LogIngester.encodingOf(request);
             LogIngestBatch ingestBatch = openBatch(request, request.project(), "http", heap);
-            SynapLogBatchDecoder.read(IngestTextDecoder.contentType(request), readBody(request, heap), ingestBatch);
-            return ExtensionReply.of(ingestBatch.commit());
+            CompressedRequestBody body = readBody(request, heap);
+            String batchId = request.text(LogIngestDescriptors.BATCH_ID, "");
+            if (!batchId.isEmpty()) {
+                ingestBatch.deduplicateById(batchId + Sha256.hex(body.bytes()));
+            }
+            SynapLogBatchDecoder.read(IngestTextDecoder.contentType(request), encoding, body, ingestBatch);
+            ObjectNode receipt = SnakeCaseJson.object(ingestBatch.commit());
+            if (ingestBatch.invalidLines() > 0) {
+                receipt.putArray("warnings")
+                        .add(InvalidTextCounter.warning(ingestBatch.invalidLines(), "the parameter 'encoding'"));
+            }
+            return ExtensionReply.of(receipt);
         }
     }
 

@@ -1,13 +1,12 @@
 package io.synap.logs.ingest.shipper;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,9 +35,16 @@ final class SynapLogBatchDecoder {
         }
     }
 
-    static void read(String contentType, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+    static void read(
+            String contentType, TextEncoding declared, CompressedRequestBody payload, LogIngestBatch ingestBatch)
+            throws IOException {
+        byte[] head = payload.head(HEAD_BYTES);
+        if (!declared.orMarkOf(head, head.length).isUtf8()) {
+            read(contentType, TextEncoding.UTF_8, payload.toUtf8(declared), ingestBatch);
+            return;
+        }
         boolean isNdjson = contentType.contains("ndjson") || contentType.contains("jsonl");
-        if (!isNdjson && !startsAsLines(payload.head(HEAD_BYTES))) {
+        if (!isNdjson && !startsAsLines(head)) {
             byte[] bytes = payload.bytes();
             if (isJson(bytes, contentType.contains("json"))) {
                 readJson(bytes, ingestBatch);
@@ -75,14 +81,12 @@ final class SynapLogBatchDecoder {
     }
 
     /**
-     * Whether the body looks line-oriented: plain text, UTF-16, or two lines that start with the same bracket and are
-     * not part of one JSON value.
+     * Whether the body looks line-oriented: plain text, or two lines that start with the same bracket and are not
+     * part of one JSON value.
      */
     private static boolean startsAsLines(byte[] head) {
         int start = LazyJsonValue.skipBlanks(head, 0, head.length);
-        if (start == head.length
-                || !LogLineReader.charsetOf(head, head.length).equals(UTF_8)
-                || (head[start] != '[' && head[start] != '{')) {
+        if (start == head.length || (head[start] != '[' && head[start] != '{')) {
             return true;
         }
         int end = LazyJsonValue.lineEnd(head, start);

@@ -1,12 +1,11 @@
 package io.synap.logs.ingest.source;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.synap.logs.parse.EncodedText;
 import io.synap.logs.parse.ExportSplitter;
 import io.synap.logs.parse.LogLineReader;
+import io.synap.protocol.text.TextEncoding;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
-import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -76,30 +75,31 @@ record LogFileCursor(
     /**
      * Reads the complete lines of a chunk that satisfies {@link #matchesTail}, and returns the cursor after them.
      *
+     * @param declared the encoding of a log without a byte order mark
      * @param isFinal whether the log ends with this chunk, so that its last line needs no line feed
      */
-    LogFileCursor consumeLines(ByteBuffer chunk, long chunkOffset, boolean isFinal, LineConsumer consumer) {
-        byte[] bytes = chunk.array();
-        Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, chunk.limit()) : Charset.forName(encoding);
-        EncodedText text = new EncodedText(bytes, chunk.limit(), charset, isFinal);
+    LogFileCursor consumeLines(
+            ByteBuffer chunk, long chunkOffset, TextEncoding declared, boolean isFinal, LineConsumer consumer) {
+        Charset charset =
+                offset == 0 ? declared.orMarkOf(chunk.array(), chunk.limit()).charset() : Charset.forName(encoding);
+        TranscodedChunk unread =
+                new TranscodedChunk(chunk.array(), (int) (offset - chunkOffset), chunk.limit(), charset, isFinal);
         ExportSplitter splitter = export != null
                 ? ExportSplitter.restore(export)
-                : needsFormatDetection(bytes, chunkOffset) ? ExportSplitter.detect(text) : null;
+                : needsFormatDetection(chunk, chunkOffset, charset) ? detectExport(chunk, charset, isFinal) : null;
         if (splitter != null) {
-            splitter.open(text, (int) (offset - chunkOffset));
-            return consumeExportEntries(splitter, chunk, chunkOffset, charset, consumer);
+            splitter.open(unread.text(), unread.start);
+            return consumeExportEntries(splitter, unread, chunk, chunkOffset, charset, consumer);
         }
-        byte[] lineFeed = "\n".getBytes(charset);
-        // The scan advances in code units as wide as a line feed: one byte, or two in UTF-16. Ignore an incomplete last
-        // unit.
-        int limit = chunk.limit() - (int) ((chunkOffset + chunk.limit()) % lineFeed.length);
-        int position = (int) (offset - chunkOffset);
+        byte[] bytes = unread.bytes;
+        int limit = unread.limit;
+        int position = unread.start;
         boolean isInsideLine = insideLine;
         for (int lines = 0; lines < LINES_MAX && position < limit; lines++) {
             // Skip NUL bytes. A writer that keeps its file offset after the file is truncated leaves a sparse hole,
             // which reads as zeros.
-            while (position < limit && bytes[position] == 0 && bytes[position + lineFeed.length - 1] == 0) {
-                position += lineFeed.length;
+            while (position < limit && bytes[position] == 0) {
+                position++;
             }
             // Find the end of the line: the next line feed, or the start of a sparse hole.
             int end = position;
@@ -107,10 +107,9 @@ record LogFileCursor(
             while (end < limit
                     && end - position <= LogLineReader.LINE_BYTES_MAX + zeros
                     && zeros < LogLineReader.HOLE_BYTES
-                    && (bytes[end] != lineFeed[0]
-                            || bytes[end + lineFeed.length - 1] != lineFeed[lineFeed.length - 1])) {
-                zeros = bytes[end] == 0 && bytes[end + lineFeed.length - 1] == 0 ? zeros + lineFeed.length : 0;
-                end += lineFeed.length;
+                    && bytes[end] != '\n') {
+                zeros = bytes[end] == 0 ? zeros + 1 : 0;
+                end++;
             }
             end -= zeros == LogLineReader.HOLE_BYTES ? zeros : 0;
             boolean isLong = end - position > LogLineReader.LINE_BYTES_MAX;
@@ -118,25 +117,28 @@ record LogFileCursor(
             if (end == limit && (position == limit || !(isLong || isFinal))) {
                 break;
             }
-            end = isLong
-                    ? LogLineReader.lastCharacterBoundary(bytes, position + LogLineReader.LINE_BYTES_MAX, charset)
-                    : end;
-            consumer.accept(LogLineReader.text(bytes, position, end - position, charset), isInsideLine, false);
+            end = isLong ? LogLineReader.lastCharacterBoundary(bytes, position + LogLineReader.LINE_BYTES_MAX) : end;
+            consumer.accept(LogLineReader.text(bytes, position, end - position), isInsideLine, false);
             isInsideLine = isLong;
-            position = isLong ? end : Math.min(limit, end + lineFeed.length);
+            position = isLong ? end : Math.min(limit, end + 1);
         }
-        return movedTo(position, chunk, chunkOffset, isInsideLine, charset, null);
+        return movedTo(unread.originalIndex(position), chunk, chunkOffset, isInsideLine, charset, null);
+    }
+
+    private static @Nullable ExportSplitter detectExport(ByteBuffer head, Charset charset, boolean isFinal) {
+        return ExportSplitter.detect(new TranscodedChunk(head.array(), 0, head.limit(), charset, isFinal).text());
     }
 
     /**
      * Whether at most one line has been consumed. Format detection is repeated until then, because a CSV header is
      * recognized only once a data row follows it.
      */
-    private boolean needsFormatDetection(byte[] bytes, long chunkOffset) {
-        // The last two bytes are excluded, because they can be the first line's own line feed (two bytes in UTF-16).
+    private boolean needsFormatDetection(ByteBuffer chunk, long chunkOffset, Charset charset) {
         return chunkOffset == 0
                 && !insideLine
-                && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
+                && !new String(chunk.array(), 0, (int) offset, charset)
+                        .stripTrailing()
+                        .contains("\n");
     }
 
     /**
@@ -144,7 +146,12 @@ record LogFileCursor(
      * overwrites them to append an entry.
      */
     private LogFileCursor consumeExportEntries(
-            ExportSplitter splitter, ByteBuffer chunk, long chunkOffset, Charset charset, LineConsumer consumer) {
+            ExportSplitter splitter,
+            TranscodedChunk unread,
+            ByteBuffer chunk,
+            long chunkOffset,
+            Charset charset,
+            LineConsumer consumer) {
         int position = splitter.offset();
         String splitterState = export;
         for (int entries = 0, chars = 0;
@@ -163,7 +170,8 @@ record LogFileCursor(
             consumer.accept(entry, splitter.isRest(), splitter.isTruncated());
             chars += entry.length();
         }
-        return movedTo(position, chunk, chunkOffset, /* isInsideLine= */ false, charset, splitterState);
+        return movedTo(
+                unread.originalIndex(position), chunk, chunkOffset, /* isInsideLine= */ false, charset, splitterState);
     }
 
     /** Returns a cursor at this index of the chunk, with updated checksums. */
@@ -190,10 +198,12 @@ record LogFileCursor(
      *
      * @param headBytes the first bytes of the log
      * @param tailBytes the last bytes of the log
-     * @param chunkOffset the offset of {@code tailBytes} in the log; even, so that UTF-16 stays aligned
+     * @param chunkOffset the offset of {@code tailBytes} in the log; a multiple of 4, so that UTF-16 and UTF-32 stay
+     *     aligned
      */
-    static LogFileCursor afterLastCompleteLine(ByteBuffer headBytes, ByteBuffer tailBytes, long chunkOffset) {
-        Charset charset = LogLineReader.charsetOf(headBytes.array(), headBytes.limit());
+    static LogFileCursor afterLastCompleteLine(
+            ByteBuffer headBytes, ByteBuffer tailBytes, long chunkOffset, TextEncoding declared) {
+        Charset charset = declared.orMarkOf(headBytes.array(), headBytes.limit()).charset();
         // A chunk from the middle of the log can start inside a line. Use its first bytes as the tail checksum, and
         // treat it as the rest of a line.
         int first = chunkOffset == 0 ? 0 : CHECKSUM_WINDOW_BYTES;
@@ -209,12 +219,9 @@ record LogFileCursor(
         // Discard lines until the cursor stops advancing.
         for (LogFileCursor previous = null; !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.consumeLines(tailBytes, chunkOffset, /* isFinal= */ false, (_, _, _) -> {});
+            cursor = cursor.consumeLines(tailBytes, chunkOffset, declared, /* isFinal= */ false, (_, _, _) -> {});
         }
-        ExportSplitter splitter = chunkOffset == 0
-                ? null
-                : ExportSplitter.detect(
-                        new EncodedText(headBytes.array(), headBytes.limit(), charset, /* isLastChunk= */ false));
+        ExportSplitter splitter = chunkOffset == 0 ? null : detectExport(headBytes, charset, /* isFinal= */ false);
         return splitter == null
                 ? cursor
                 : new LogFileCursor(

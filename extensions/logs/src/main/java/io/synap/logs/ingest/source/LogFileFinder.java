@@ -2,6 +2,7 @@ package io.synap.logs.ingest.source;
 
 import io.synap.logs.parse.LogLineReader;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -82,16 +83,18 @@ final class LogFileFinder {
             return readHead().equals(other.readHead()) && read(from, size).equals(other.read(from, size));
         }
 
-        LogFileCursor endCursor() throws IOException {
+        LogFileCursor endCursor(TextEncoding encoding) throws IOException {
             long size = channel.size();
-            // Read enough to contain the last complete line, from an even offset so that UTF-16 stays aligned.
-            long tailOffset = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
+            // Read enough to contain the last complete line, from an offset at which UTF-16 and UTF-32 are aligned.
+            long tailOffset = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~3;
             ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
             ByteBuffer last = read(tailOffset, size);
             // Short reads mean that the file was truncated meanwhile, so start from its beginning.
             boolean isTruncated =
                     tailOffset > 0 && Math.min(start.limit(), last.limit()) < LogFileCursor.CHECKSUM_WINDOW_BYTES;
-            return isTruncated ? LogFileCursor.START : LogFileCursor.afterLastCompleteLine(start, last, tailOffset);
+            return isTruncated
+                    ? LogFileCursor.START
+                    : LogFileCursor.afterLastCompleteLine(start, last, tailOffset, encoding);
         }
 
         @Override

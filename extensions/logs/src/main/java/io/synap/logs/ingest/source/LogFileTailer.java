@@ -5,9 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.source.LogFileFinder.FileInfo;
 import io.synap.logs.ingest.source.LogFileFinder.OpenFile;
+import io.synap.logs.parse.ColumnDirectiveParser;
+import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
@@ -83,6 +86,7 @@ final class LogFileTailer implements LogSourceReader {
 
     private final LogFileFinder finder;
     private final boolean fromEnd;
+    private final TextEncoding encoding;
     private final LogSourceSink sink;
     private final Semaphore readPermits;
     private final Clock clock;
@@ -115,6 +119,7 @@ final class LogFileTailer implements LogSourceReader {
     LogFileTailer(
             LogFileFinder finder,
             boolean fromEnd,
+            TextEncoding encoding,
             LogSourceSink sink,
             LogSourceHeapBudget heapBudget,
             Clock clock,
@@ -122,6 +127,7 @@ final class LogFileTailer implements LogSourceReader {
             throws IOException {
         this.finder = finder;
         this.fromEnd = fromEnd;
+        this.encoding = encoding;
         this.sink = sink;
         this.readPermits = heapBudget.fileReadPermits;
         this.clock = clock;
@@ -244,7 +250,29 @@ final class LogFileTailer implements LogSourceReader {
         if (status.isFailing() && !finder.hasGlob()) {
             throw new IOException(status.reason());
         }
-        commitIfPositionChanged(sink.newBatch());
+        LogSourceSink.Batch lines = sink.newBatch();
+        for (TailedFile tailed : files) {
+            addSkippedColumnDirective(tailed, lines);
+        }
+        commitIfPositionChanged(lines);
+    }
+
+    /** A file that is read from its end still needs the {@code #Fields} line at its start, which names the columns. */
+    private void addSkippedColumnDirective(TailedFile tailed, LogSourceSink.Batch lines) throws IOException {
+        ByteBuffer skipped = tailed.file.read(0, Math.min(tailed.cursor.offset(), LogLineReader.LINE_BYTES_MAX));
+        String[] last = {""};
+        var _ = LogFileCursor.START.consumeLines(skipped, 0, encoding, /* isFinal= */ false, (text, _, _) -> {
+            last[0] = ColumnDirectiveParser.isDirective(text) ? text : last[0];
+        });
+        if (!last[0].isEmpty()) {
+            lines.add(lineOf(tailed, last[0]));
+        }
+    }
+
+    private RawLogLine lineOf(TailedFile tailed, String text) {
+        return finder.hasGlob()
+                ? new RawLogLine(text, tailed.name, 0, Map.of("log.file.name", tailed.name), /* whole= */ false)
+                : RawLogLine.of(text);
     }
 
     private void advanceRotationWatermark(FileInfo rotated) {
@@ -370,7 +398,7 @@ final class LogFileTailer implements LogSourceReader {
                 if (evicted != null && evicted.key().equals(info.key()) && file.matchesChecksums(evicted.cursor())) {
                     return evicted.cursor();
                 }
-                return cursor == null && fromEnd ? file.endCursor() : LogFileCursor.START;
+                return cursor == null && fromEnd ? file.endCursor(encoding) : LogFileCursor.START;
             });
         } catch (IOException | SynapException e) {
             status = LogSourceStatus.failing(LogSourceStatus.reasonOf(e), 0, 0);
@@ -439,15 +467,12 @@ final class LogFileTailer implements LogSourceReader {
             if (!before.matchesTail(chunk, chunkOffset)) {
                 return true;
             }
-            Map<String, String> attributes = finder.hasGlob() ? Map.of("log.file.name", tailed.name) : Map.of();
-            tailed.cursor = before.consumeLines(
-                    chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isRest, isTruncated) -> {
-                        lines.add(new RawLogLine(
-                                        text, finder.hasGlob() ? tailed.name : "", 0, attributes, /* whole= */ false)
-                                .asRestIf(isRest));
-                        lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
-                        chars[0] += text.length();
-                    });
+            boolean isLastChunk = isFinal && chunkOffset + chunk.limit() >= size;
+            tailed.cursor = before.consumeLines(chunk, chunkOffset, encoding, isLastChunk, (text, isRest, isCut) -> {
+                lines.add(lineOf(tailed, text).asRestIf(isRest));
+                lines.count(IngestProblem.CUT, isCut ? 1 : 0);
+                chars[0] += text.length();
+            });
             bytes += tailed.cursor.offset() - before.offset();
             // Each line takes at least one byte, so the byte count is an upper bound of the line count.
             if (bytes >= LogFileCursor.LINES_MAX || chars[0] >= LogFileCursor.EXPORT_CHARS_MAX) {

@@ -12,10 +12,13 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LogSourceDescriptors;
+import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.LogSourceProgress;
+import io.synap.protocol.text.InvalidTextCounter;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 
 /** Creates, lists, stops, starts and deletes the sources of a project. Thread-safe. */
@@ -103,6 +106,16 @@ public final class LogSourceCommands {
                 progress.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
     }
 
+    private static String reasonOf(Row row) {
+        long invalid = row.progress().problems().getOrDefault(IngestProblem.INVALID_TEXT.text(), 0L);
+        boolean takesEncoding = LogSourceType.named(row.source().type())
+                .filter(type -> type.accepts("encoding"))
+                .isPresent();
+        return row.status().reason().isEmpty() && invalid > 0 && takesEncoding
+                ? InvalidTextCounter.warning(invalid, "the option 'encoding' of the source")
+                : row.status().reason();
+    }
+
     private static ObjectNode toJson(Row row) {
         LogSourceDefinition source = row.source();
         LogSourceProgress progress = row.progress();
@@ -119,8 +132,9 @@ public final class LogSourceCommands {
                 // The query string can contain a secret token.
                 .put("url", source.url().replaceFirst("\\?.+", "?" + REDACTED))
                 .put("interval_ms", source.intervalMillis())
+                .put("encoding", Objects.requireNonNullElse(source.encoding(), ""))
                 .put("state", row.status().state())
-                .put("reason", row.status().reason())
+                .put("reason", reasonOf(row))
                 .put("retries", row.status().retries())
                 .put("retry_ms", row.status().retryMillis())
                 .put("created_ms", source.createdMillis())

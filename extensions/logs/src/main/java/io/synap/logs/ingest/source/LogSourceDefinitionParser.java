@@ -1,5 +1,6 @@
 package io.synap.logs.ingest.source;
 
+import static io.synap.logs.descriptor.LogCommandFields.ENCODING;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static io.synap.logs.descriptor.LogSourceDescriptors.COMMAND;
@@ -11,15 +12,18 @@ import static io.synap.logs.descriptor.LogSourceDescriptors.PORT;
 import static io.synap.logs.descriptor.LogSourceDescriptors.PROTOCOL;
 import static io.synap.logs.descriptor.LogSourceDescriptors.TYPE;
 import static io.synap.logs.descriptor.LogSourceDescriptors.URL;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.descriptor.LogSourceDescriptors;
+import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.command.Field;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +42,7 @@ final class LogSourceDefinitionParser {
     private static final long INTERVAL_MILLIS_MIN = 100;
     private static final long INTERVAL_MILLIS_MAX = Duration.ofDays(1).toMillis();
     private static final long DEFAULT_POLL_MILLIS = 10_000;
+    private static final String SYSLOG_FRAMING = "4 <1>\n";
     private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_-]+");
     private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
     private static final Pattern RESERVED_HEADER =
@@ -79,7 +84,17 @@ final class LogSourceDefinitionParser {
                         INTERVAL_MILLIS_MAX),
                 /* stopped= */ false,
                 nowMillis,
-                0);
+                0,
+                request.has(ENCODING) ? encoding(request, type) : null);
+    }
+
+    private static String encoding(ExtensionRequest request, LogSourceType type) {
+        Charset charset = LogIngester.encodingOf(request).charset();
+        if (type == LogSourceType.SYSLOG
+                && !new String(SYSLOG_FRAMING.getBytes(US_ASCII), charset).equals(SYSLOG_FRAMING)) {
+            throw ExtensionRequest.invalid("syslog is framed in ASCII, so its encoding cannot be " + charset.name());
+        }
+        return request.text(ENCODING);
     }
 
     private static String text(ExtensionRequest request, Field field, int charsMax) {

@@ -262,6 +262,7 @@ public final class LogSourceSupervisor {
                 new LogFileTailer(
                         new LogFileFinder(Path.of(source.path()), allowlist, transport),
                         source.from().equals("end"),
+                        source.textEncoding(),
                         sink,
                         heapBudget,
                         store.clock(),
@@ -269,6 +270,7 @@ public final class LogSourceSupervisor {
             case COMMAND ->
                 new ProcessOutputReader(
                         allowlist.command(source.command()),
+                        source.textEncoding(),
                         source.intervalMillis(),
                         heapBudget,
                         new UncommittedLineBuffer(sink, heapBudget, store.counters()));

@@ -8,11 +8,11 @@ import java.util.stream.Stream;
 /** The types of sources, with their arguments and how many of them can be started. */
 enum LogSourceType implements LowerCaseEnum {
     PUSH(ProjectMetadataStore.ITEMS_MAX),
-    SYSLOG(32, "port", "protocol"),
+    SYSLOG(32, "port", "protocol", "encoding"),
     GELF(32, "port", "protocol"),
-    FILE(5_000, "path", "from"),
-    COMMAND(32, "command", "interval_ms"),
-    HTTP(1_000, "url", "headers", "interval_ms");
+    FILE(5_000, "path", "from", "encoding"),
+    COMMAND(32, "command", "interval_ms", "encoding"),
+    HTTP(1_000, "url", "headers", "interval_ms", "encoding");
 
     /** The limit on started sources of this type across all projects. */
     final int startedMax;

@@ -6,6 +6,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceDefinition;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -60,6 +61,7 @@ final class LogUrlPoller implements LogSourceReader {
 
     private final LogSourceDefinition source;
     private final URI url;
+    private final TextEncoding encoding;
     private final LogSourceAllowlist allowlist;
     private final LogSourceTransport transport;
     private final LogSourceSink sink;
@@ -81,6 +83,7 @@ final class LogUrlPoller implements LogSourceReader {
             BooleanSupplier isStopped) {
         this.source = source;
         this.url = URI.create(source.url());
+        this.encoding = source.textEncoding();
         this.allowlist = allowlist;
         this.transport = transport;
         this.sink = sink;
@@ -191,12 +194,12 @@ final class LogUrlPoller implements LogSourceReader {
         Position stored = previous;
         for (LogFileCursor cursor = start; ; ) {
             LogSourceSink.Batch lines = sink.newBatch();
-            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, isFinal, (text, isRest, isTruncated) -> {
+            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, encoding, isFinal, (text, isRest, isCut) -> {
                 if (!text.isEmpty() && duplicatesToSkip[0]-- <= 0) {
                     addRecentHash(recent, text);
                     if (linesToAdd[0]-- > 0) {
                         lines.add(RawLogLine.of(text).asRestIf(isRest));
-                        lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
+                        lines.count(IngestProblem.CUT, isCut ? 1 : 0);
                     }
                 }
             });
@@ -227,9 +230,9 @@ final class LogUrlPoller implements LogSourceReader {
     /**
      * Returns the hashes of an export's first {@link LogFileCursor#LINES_MAX} entries; empty for a line-oriented log.
      */
-    private static List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
+    private List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
-        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, isFinal, (text, _, _) -> {
+        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, encoding, isFinal, (text, _, _) -> {
             if (!text.isEmpty()) {
                 hashes.add(text.hashCode());
             }
@@ -250,14 +253,14 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** The number of lines at the start of a response that overlap the previous response, as in a sliding window. */
-    private static long countOverlappingLines(ByteBuffer chunk, boolean isFinal, List<Integer> recent) {
+    private long countOverlappingLines(ByteBuffer chunk, boolean isFinal, List<Integer> recent) {
         Deque<Integer> window = new ArrayDeque<>();
         long[] scannedLines = {0};
         long[] overlap = {0};
         for (LogFileCursor cursor = LogFileCursor.START, previous = null;
                 !recent.isEmpty() && !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.consumeLines(chunk, 0, isFinal, (text, _, _) -> {
+            cursor = cursor.consumeLines(chunk, 0, encoding, isFinal, (text, _, _) -> {
                 if (!text.isEmpty() && overlap[0] < recent.size()) {
                     scannedLines[0]++;
                     addRecentHash(window, text);

@@ -4,7 +4,9 @@ import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -49,6 +51,7 @@ final class MessageFramer {
 
     private final InputStream in;
     private final Framing framing;
+    private final Charset charset;
     private final Receiver receiver;
     private final Semaphore sharedByteBudget;
     private final byte[] buffer = new byte[READ_BYTES];
@@ -60,7 +63,9 @@ final class MessageFramer {
     private boolean isRest;
     private boolean isTruncated;
 
-    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
+    private MessageFramer(
+            InputStream in, Framing framing, Charset charset, LogSourceHeapBudget heapBudget, Receiver receiver) {
+        this.charset = charset;
         this.receiver = receiver;
         this.in = in;
         this.framing = framing;
@@ -68,8 +73,9 @@ final class MessageFramer {
     }
 
     /** Reads the stream to its end. An unterminated last message is delivered too. */
-    static void read(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
-        MessageFramer framer = new MessageFramer(in, framing, heapBudget, receiver);
+    static void read(
+            InputStream in, Framing framing, Charset charset, LogSourceHeapBudget heapBudget, Receiver receiver) {
+        MessageFramer framer = new MessageFramer(in, framing, charset, heapBudget, receiver);
         while (framer.peek() >= 0) {
             try {
                 framer.readMessage();
@@ -150,7 +156,10 @@ final class MessageFramer {
     }
 
     private void deliverFullPart() {
-        int end = LogLineReader.lastCharacterBoundary(message, length, StandardCharsets.UTF_8);
+        // The decoder stops before an incomplete last character.
+        ByteBuffer part = ByteBuffer.wrap(message, 0, length);
+        TranscodedChunk.decoderOf(charset).decode(part, CharBuffer.allocate(2 * length), false);
+        int end = part.position();
         receiver.onMessage(message, end, isRest, /* isTruncated= */ false);
         length -= end;
         System.arraycopy(message, end, message, 0, length);

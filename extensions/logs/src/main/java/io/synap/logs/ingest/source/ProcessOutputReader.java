@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -48,6 +49,7 @@ final class ProcessOutputReader implements LogSourceReader {
         """;
 
     private final String command;
+    private final TextEncoding encoding;
     private final long intervalMillis;
     private final LogSourceHeapBudget heapBudget;
     private final UncommittedLineBuffer lineBuffer;
@@ -56,7 +58,12 @@ final class ProcessOutputReader implements LogSourceReader {
 
     /** @param intervalMillis the delay between runs; 0 if the command is expected to run forever */
     ProcessOutputReader(
-            String command, long intervalMillis, LogSourceHeapBudget heapBudget, UncommittedLineBuffer lineBuffer) {
+            String command,
+            TextEncoding encoding,
+            long intervalMillis,
+            LogSourceHeapBudget heapBudget,
+            UncommittedLineBuffer lineBuffer) {
+        this.encoding = encoding;
         this.command = command;
         this.intervalMillis = intervalMillis;
         this.heapBudget = heapBudget;
@@ -106,9 +113,9 @@ final class ProcessOutputReader implements LogSourceReader {
                 .daemon()
                 .name("synap-source-" + stream)
                 .start(() -> MessageFramer.read(
-                        pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isRest, _) -> {
+                        encoding.toUtf8(pipe), MessageFramer.Framing.LINES, UTF_8, heapBudget, (bytes, length, isRest, _) -> {
                             lineBuffer.put(new RawLogLine(
-                                            LogLineReader.text(bytes, 0, length, UTF_8),
+                                            LogLineReader.text(bytes, 0, length),
                                             stream,
                                             0,
                                             attributes,

@@ -1,7 +1,5 @@
 package io.synap.logs.ingest.source;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
@@ -11,6 +9,7 @@ import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.Plural;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -32,6 +31,7 @@ final class SyslogGelfListener implements LogSourceReader {
     private final LogSourceHeapBudget heapBudget;
     private final UncommittedLineBuffer lineBuffer;
     private final boolean isGelf;
+    private final TextEncoding encoding;
     private final GelfChunkAssembler chunkAssembler;
 
     // Confined to one thread at a time.
@@ -49,6 +49,7 @@ final class SyslogGelfListener implements LogSourceReader {
         this.heapBudget = heapBudget;
         this.lineBuffer = lineBuffer;
         this.isGelf = source.type().equals(LogSourceType.GELF.text());
+        this.encoding = source.textEncoding();
         this.chunkAssembler = new GelfChunkAssembler(heapBudget, problem -> lineBuffer.count(problem, 1));
         try {
             tcp = source.protocol().equals("udp") ? null : transport.listenTcp(host, source.port(), this::onConnection);
@@ -65,6 +66,7 @@ final class SyslogGelfListener implements LogSourceReader {
         MessageFramer.read(
                 in,
                 isGelf ? MessageFramer.Framing.GELF : MessageFramer.Framing.SYSLOG,
+                encoding.charset(),
                 heapBudget,
                 (bytes, length, isRest, isTruncated) -> {
                     lineBuffer.count(IngestProblem.CUT, isTruncated && !isGelf ? 1 : 0);
@@ -111,10 +113,14 @@ final class SyslogGelfListener implements LogSourceReader {
             return;
         }
         try {
-            consumer.accept(isGelf ? gelfDecoder.get() : toSyslogLine(LogLineReader.text(bytes, 0, end, UTF_8)));
+            consumer.accept(isGelf ? gelfDecoder.get() : toSyslogLine(textOf(bytes, end)));
         } catch (SynapException e) {
             lineBuffer.count(IngestProblem.REJECTED, 1);
         }
+    }
+
+    private String textOf(byte[] message, int length) {
+        return LogLineReader.cleaned(new String(message, 0, length, encoding.charset()));
     }
 
     static RawLogLine toSyslogLine(String raw) {

@@ -8,6 +8,7 @@ import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -15,6 +16,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.FileUploadDescriptors;
+import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MiningControlMessage;
@@ -22,7 +24,7 @@ import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.logs.store.UploadedFileIds;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.text.Plural;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -49,6 +51,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the commands that upload, list and delete a project's log files. An upload appends its lines to the project's
  * input room (a stream), from which a background worker mines patterns and writes searchable records. Thread-safe.
+ *
+ * <p>A request stores all its files or none. After a failure, a purge follows their lines in the input. If the purge
+ * cannot be appended, as after a crash, the next upload appends it first. So a retry never doubles a line.
  */
 public final class FileUploadCommands {
     /** Selects the route's own HTTP success status. */
@@ -115,9 +120,9 @@ public final class FileUploadCommands {
         if (length.matches("\\d{1,18}") && Long.parseLong(length) > bytesMax) {
             throw LimitedInputStream.tooLarge();
         }
-        List<LogFileUpload> uploads = new ArrayList<>();
+        List<UploadedFileMetadata> files = storeAll(request, isForm, bytesMax);
+        files.forEach(file -> notifyCompleted(request, file));
         try {
-            List<UploadedFileMetadata> files = receiveAll(request, isForm, bytesMax, uploads);
             boolean timedOut = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
             List<UploadedFileStatus> statuses = statuses(rooms, () -> files);
             ObjectNode json = statuses.getFirst().toJson();
@@ -127,52 +132,74 @@ public final class FileUploadCommands {
                     .forEach(other -> json.withArrayProperty("others").add(other.toJson()));
             return ExtensionReply.of(timedOut ? HTTP_ACCEPTED : DEFAULT_STATUS, json);
         } catch (SynapException e) {
-            throw toPartialUploadError(request, e, uploads);
+            throw notRetryable(e, describeStored(files));
         } catch (SynapClientException e) {
-            throw toPartialUploadError(request, StorageErrorMapper.of(e), uploads);
+            throw notRetryable(StorageErrorMapper.of(e), describeStored(files));
+        }
+    }
+
+    private static String describeStored(List<UploadedFileMetadata> files) {
+        return "the upload is complete, so do not repeat it: "
+                + files.stream().map(UploadedFileMetadata::id).collect(Collectors.joining(", "));
+    }
+
+    private List<UploadedFileMetadata> storeAll(ExtensionRequest request, boolean isForm, long bytesMax) {
+        List<LogFileUpload> uploads = new ArrayList<>();
+        try {
+            receiveAll(request, isForm, bytesMax, uploads);
+            return uploads.stream().map(upload -> recordResult(upload, "")).toList();
         } catch (IOException e) {
-            throw toPartialUploadError(request, toReadError(e), uploads);
+            throw rollBack(request, uploads, toReadError(e));
+        } catch (RuntimeException e) {
+            throw rollBack(request, uploads, e);
+        } finally {
+            metadata.runExclusively(() ->
+                    uploads.forEach(upload -> activeUploads.remove(upload.file().id())));
         }
     }
 
     /** @param uploads receives each upload as it starts */
-    private List<UploadedFileMetadata> receiveAll(
-            ExtensionRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads) throws IOException {
-        List<UploadedFileMetadata> files = new ArrayList<>();
+    private void receiveAll(ExtensionRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads)
+            throws IOException {
         try (InputStream body = decodeBody(request, bytesMax)) {
             if (!isForm) {
-                return List.of(receiveFile(request, "", body, uploads));
+                receiveFile(request, "", body, uploads);
+                return;
             }
             MultipartReader form = new MultipartReader(body, request.header("content-type"));
             for (Optional<String> name = form.nextFile(); name.isPresent(); name = form.nextFile()) {
-                files.add(receiveFile(request, name.get(), form, uploads));
+                receiveFile(request, name.get(), form, uploads);
             }
         }
-        if (files.isEmpty()) {
+        if (uploads.isEmpty()) {
             throw ExtensionRequest.invalid("the form has no file");
         }
-        return files;
     }
 
-    /**
-     * Adds the stored line counts to an error and makes it non-retryable, because a client retry would duplicate those
-     * lines.
-     */
-    private static SynapException toPartialUploadError(
-            ExtensionRequest request, SynapException error, List<LogFileUpload> uploads) {
-        String storedCounts = uploads.stream()
-                .filter(upload -> upload.lines() > 0)
-                .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as "
-                        + upload.file().id())
-                .collect(Collectors.joining(", "));
-        if (storedCounts.isEmpty()) {
+    /** Removes the lines of a failed request, and returns its error. */
+    private RuntimeException rollBack(ExtensionRequest request, List<LogFileUpload> uploads, RuntimeException cause) {
+        uploads.forEach(upload -> recordFailure(request, upload, cause));
+        SynapException error = switch (cause) {
+            case SynapException refusal -> refusal;
+            case SynapClientException failure -> StorageErrorMapper.of(failure);
+            default -> null;
+        };
+        if (error == null) {
+            return cause;
+        }
+        if (uploads.stream().allMatch(upload -> upload.lines() == 0)) {
             // The entry of a file without lines only records the attempt.
             request.caller().markUnchanged();
             return error;
         }
+        return notRetryable(error, "the stored lines are discarded, so repeat the whole upload");
+    }
+
+    /** Replaces an error that would promise that nothing was executed. */
+    private static SynapException notRetryable(SynapException error, String outcome) {
         return new SynapException(
                 error.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : error.code(),
-                error.getMessage() + " (" + storedCounts + ")");
+                error.getMessage() + " (" + outcome + ")");
     }
 
     private static SynapException toReadError(IOException cause) {
@@ -196,24 +223,13 @@ public final class FileUploadCommands {
         };
     }
 
-    private UploadedFileMetadata receiveFile(
-            ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
-        LogFileUpload upload =
-                registerUpload(request.project(), validatedBaseName(request.text(NAME, nameInForm)), content);
+    private void receiveFile(
+            ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads)
+            throws IOException {
+        String name = validatedBaseName(request.text(NAME, nameInForm));
+        LogFileUpload upload = registerUpload(request.project(), name, content, LogIngester.encodingOf(request));
         uploads.add(upload);
-        try {
-            upload.run(scanner);
-        } catch (IOException e) {
-            throw recordFailure(request, upload, toReadError(e));
-        } catch (RuntimeException e) {
-            throw recordFailure(request, upload, e);
-        } catch (Error e) {
-            activeUploads.remove(upload.file().id());
-            throw e;
-        }
-        UploadedFileMetadata file = unregisterAndRecordResult(upload, "", /* keepMetadata= */ true);
-        notifyCompleted(request, file);
-        return file;
+        upload.run(scanner);
     }
 
     /** Validates the file name and strips the directory that some clients send. */
@@ -226,7 +242,7 @@ public final class FileUploadCommands {
         return name.isEmpty() ? "upload.log" : name;
     }
 
-    private LogFileUpload registerUpload(String project, String name, InputStream content) {
+    private LogFileUpload registerUpload(String project, String name, InputStream content, TextEncoding encoding) {
         String id = UploadedFileIds.random();
         UploadedFileMetadata file = new UploadedFileMetadata(
                 project,
@@ -238,10 +254,13 @@ public final class FileUploadCommands {
                 "",
                 store.nowMillis(),
                 /* endedMillis= */ 0,
-                /* deletedMillis= */ 0);
+                /* deletedMillis= */ 0,
+                /* isAtomic= */ true);
         return metadata.exclusively(() -> {
-            LogFileUpload upload = new LogFileUpload(store, file, content);
-            if (metadata.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
+            LogFileUpload upload = new LogFileUpload(store, file, content, encoding);
+            List<UploadedFileMetadata> files = metadata.list(UploadedFileMetadata.KIND, project);
+            files.stream().filter(this::isAbandoned).forEach(this::rollBackAbandoned);
+            if (files.size() >= FILES_MAX) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED,
                         "a project has at most " + FILES_MAX + " files; delete some with hard=true");
@@ -252,43 +271,67 @@ public final class FileUploadCommands {
         });
     }
 
-    private RuntimeException recordFailure(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
+    /** Whether the upload has ended without a result. A deleted file is left to its delete. */
+    private boolean isAbandoned(UploadedFileMetadata file) {
+        return file.isAtomic()
+                && file.endedMillis() == 0
+                && file.deletedMillis() == 0
+                && !activeUploads.containsKey(file.id());
+    }
+
+    private void rollBackAbandoned(UploadedFileMetadata file) {
+        requestPurge(file);
+        metadata.put(
+                UploadedFileMetadata.KIND,
+                file.project(),
+                file.id(),
+                file.withResult(0, 0, -1, UploadedFileStatus.ABANDONED, store.nowMillis()));
+    }
+
+    /** Does not wait for the worker, which applies the purge before it reads any later line. */
+    private void requestPurge(UploadedFileMetadata file) {
+        var _ = store.rooms(file.project())
+                .sendControlMessageAndWait(MiningControlMessage.PURGE_SOURCE, file.id().getBytes(UTF_8), Duration.ZERO);
+    }
+
+    private void recordFailure(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
+        UploadedFileMetadata file = upload.file();
         boolean hasUserMessage = cause instanceof SynapException || cause instanceof SynapClientException;
         String errorMessage = hasUserMessage ? String.valueOf(cause.getMessage()) : "internal error";
+        boolean mayHaveLines = upload.lines() > 0 || cause instanceof IndeterminateException;
         // Keep no metadata for content that is not a log, or for an attempt rejected by backpressure.
-        boolean discardsFile = upload.lines() == 0
+        boolean discardsFile = !mayHaveLines
                 && cause instanceof SynapException refusal
                 && Set.of(ErrorCode.UNSUPPORTED_MEDIA_TYPE, ErrorCode.INVALID_ARGUMENT, ErrorCode.TOO_MANY_REQUESTS)
                         .contains(refusal.code());
         try {
-            notifyCompleted(request, unregisterAndRecordResult(upload, errorMessage, !discardsFile));
-        } catch (SynapClientException e) {
-            // A file with no end time and no active upload is reported as failed anyway.
-            LOG.warn(
-                    "the failure of the upload {} cannot be stored: {}",
-                    upload.file().id(),
-                    e.getMessage());
+            if (mayHaveLines && !upload.isCancelled()) {
+                requestPurge(file);
+            }
+            if (discardsFile) {
+                metadata.remove(UploadedFileMetadata.KIND, file.project(), file.id());
+            }
+            notifyCompleted(request, recordResult(upload, errorMessage));
+        } catch (SynapClientException | SynapException e) {
+            // A file with no end time and no active upload is reported as failed, and the next upload rolls it back.
+            LOG.warn("the failure of the upload {} cannot be stored: {}", file.id(), e.getMessage());
         }
-        return cause;
     }
 
     /**
-     * Unregisters an active upload and returns its final metadata.
+     * Stores and returns the final metadata of an upload, unless its file has been removed.
      *
      * @param error the failure message; empty on success
-     * @param keepMetadata whether to store the result; if false, the file's metadata is removed
      */
-    private UploadedFileMetadata unregisterAndRecordResult(LogFileUpload upload, String error, boolean keepMetadata) {
+    private UploadedFileMetadata recordResult(LogFileUpload upload, String error) {
         UploadedFileMetadata started = upload.file();
+        long lines = error.isEmpty() ? upload.lines() : 0;
         return metadata.exclusively(() -> {
-            activeUploads.remove(started.id());
             Optional<UploadedFileMetadata> stored =
                     metadata.find(UploadedFileMetadata.KIND, started.project(), started.id());
             UploadedFileMetadata ended = stored.orElse(started)
-                    .withResult(upload.bytes(), upload.lines(), upload.lastOffset(), error, store.nowMillis());
-            if (!keepMetadata) {
-                metadata.remove(UploadedFileMetadata.KIND, started.project(), started.id());
-            } else if (stored.isPresent()) {
+                    .withResult(upload.bytes(), lines, upload.lastOffset(), error, store.nowMillis());
+            if (stored.isPresent()) {
                 metadata.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
             }
             return ended;

@@ -9,6 +9,7 @@ import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -33,6 +34,7 @@ final class LogFileUpload {
     private final UploadedFileMetadata file;
     private final LogIngester ingester;
     private final LimitedInputStream body;
+    private final TextEncoding encoding;
     private final long bytesMax;
     private long addedLines;
     private long lastOffset = -1;
@@ -40,8 +42,9 @@ final class LogFileUpload {
     /** Guarded by this. */
     private boolean isCancelled;
 
-    LogFileUpload(LogProjectStore store, UploadedFileMetadata file, InputStream content) {
+    LogFileUpload(LogProjectStore store, UploadedFileMetadata file, InputStream content, TextEncoding encoding) {
         this.file = file;
+        this.encoding = encoding;
         this.ingester = new LogIngester(store, file.project(), file.id(), "upload");
         this.bytesMax = store.settings().uploadBytesMax();
         this.body = new LimitedInputStream(content, bytesMax);
@@ -69,7 +72,11 @@ final class LogFileUpload {
         isCancelled = true;
     }
 
-    /** Returns when all lines are durable. If the upload is aborted, the lines received so far are kept. */
+    synchronized boolean isCancelled() {
+        return isCancelled;
+    }
+
+    /** Returns when all lines are durable. After a failure, the caller removes the lines that were appended. */
     void run(MalwareScanner scanner) throws IOException {
         // Check capacity up front, because a small file never reaches the per-flush check.
         ingester.awaitBacklogCapacity(INITIAL_CAPACITY_WAIT);
@@ -86,14 +93,7 @@ final class LogFileUpload {
 
     private void ingest(InputStream content) throws IOException {
         try (UploadedLogText text = new UploadedLogText(content, bytesMax)) {
-            read(text.lines());
-        } catch (IOException | SynapException e) {
-            // Commit the lines read so far, except after a failed append, whose outcome can be unknown, so a retry
-            // could duplicate lines. An interrupted thread cannot wait for the disk.
-            if (addedLines > 0 && !Thread.currentThread().isInterrupted()) {
-                appendWithRetry(this::commit);
-            }
-            throw e;
+            read(text.lines(encoding::toUtf8));
         }
         appendWithRetry(this::commit);
     }

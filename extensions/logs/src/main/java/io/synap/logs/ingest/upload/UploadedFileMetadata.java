@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
  * @param error why the upload failed; empty otherwise
  * @param endedMillis when the upload ended; 0 while it runs, or if the server stopped during it
  * @param deletedMillis when the file was soft-deleted; 0 otherwise
+ * @param isAtomic whether the lines are removed if the upload fails; stored files that lack the field keep them
  */
 public record UploadedFileMetadata(
         String project,
@@ -24,7 +25,8 @@ public record UploadedFileMetadata(
         String error,
         long createdMillis,
         long endedMillis,
-        long deletedMillis) {
+        long deletedMillis,
+        boolean isAtomic) {
     public static final ProjectMetadataStore.Kind<UploadedFileMetadata> KIND =
             new ProjectMetadataStore.Kind<>("file", UploadedFileMetadata.class);
 
@@ -38,11 +40,21 @@ public record UploadedFileMetadata(
 
     UploadedFileMetadata withResult(long totalBytes, long totalLines, long offset, String errorMessage, long millis) {
         return new UploadedFileMetadata(
-                project, id, name, totalBytes, totalLines, offset, errorMessage, createdMillis, millis, deletedMillis);
+                project,
+                id,
+                name,
+                totalBytes,
+                totalLines,
+                offset,
+                errorMessage,
+                createdMillis,
+                millis,
+                deletedMillis,
+                isAtomic);
     }
 
     UploadedFileMetadata withDeletedMillis(long millis) {
         return new UploadedFileMetadata(
-                project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis);
+                project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis, isAtomic);
     }
 }

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A file with its progress. Immutable. */
 record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFileWarnings warnings) {
+    /** The error of an upload that has ended without a result. */
+    static final String ABANDONED = "the server has stopped or could not write during the upload";
+
     private static final String RECEIVING = "receiving";
     private static final String PROCESSING = "processing";
     private static final String COMPLETED = "completed";
@@ -52,7 +55,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
                                 /* totalBytes= */ 0,
                                 /* totalLines= */ 0,
                                 /* offset= */ -1,
-                                "the server has stopped or could not write during the upload",
+                                ABANDONED + (file.isAtomic() ? "; the project's next upload removes its lines" : ""),
                                 /* millis= */ 0),
                         FAILED,
                         warnings)

@@ -9,6 +9,7 @@ import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.text.InvalidTextCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,8 @@ public final class UploadedFileWarnings {
      * The tolerated percentage of entries without a timestamp. Most logs have a banner or a few other headerless lines.
      */
     private static final int UNTIMED_PERCENT_MAX = 10;
+
+    private static final String ENCODING_OPTION = "the option 'encoding' of the upload";
 
     private final Map<String, LogSourceProgress> progressBySource;
     /** The stream id of the oldest stored records; empty if there are none. */
@@ -69,12 +72,19 @@ public final class UploadedFileWarnings {
 
     /** Returns the parsing warnings as sentences. */
     public List<String> parsingWarnings(UploadedFileMetadata file) {
-        return parsingWarnings(progress(file), "add its format to the project and upload it again");
+        return parsingWarnings(progress(file), "add its format to the project and upload it again", ENCODING_OPTION);
     }
 
-    /** @param formatHint a clause that tells the user how to supply a custom format */
-    public static List<String> parsingWarnings(LogSourceProgress progress, String formatHint) {
+    /**
+     * @param formatHint a clause that tells the user how to supply a custom format
+     * @param encodingOption how the user sets the encoding
+     */
+    public static List<String> parsingWarnings(LogSourceProgress progress, String formatHint, String encodingOption) {
         List<String> warnings = new ArrayList<>();
+        long invalid = progress.problems().getOrDefault(IngestProblem.INVALID_TEXT.text(), 0L);
+        if (invalid > 0) {
+            warnings.add(InvalidTextCounter.warning(invalid, encodingOption));
+        }
         if (progress.untimedEntries() * 100 > progress.entries() * UNTIMED_PERCENT_MAX) {
             boolean isUnknown = 2 * progress.formats().getOrDefault(ParsedLogEntry.UNPARSED, 0L) > progress.entries();
             warnings.add((isUnknown ? "Its format was not recognized. " : "") + "No time was found in "

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** The text of an uploaded file: decompressed, limited in size, and checked for its type. Confined to one thread. */
 public final class UploadedLogText implements AutoCloseable {
@@ -56,34 +57,33 @@ public final class UploadedLogText implements AutoCloseable {
                 : new LimitedInputStream(in, bytesMax);
     }
 
-    /** @throws SynapException UNSUPPORTED_MEDIA_TYPE if the start of the file is not text; INVALID_ARGUMENT if it is empty */
-    public LogFileReader lines() throws IOException {
-        BufferedInputStream in = new BufferedInputStream(content, SAMPLE_BYTES);
-        if (peek(in, 1).length == 0) {
+    /**
+     * @param toUtf8 converts the decompressed content from its encoding
+     * @throws SynapException UNSUPPORTED_MEDIA_TYPE if the start of the file is not text; INVALID_ARGUMENT if it is empty
+     */
+    public LogFileReader lines(UnaryOperator<InputStream> toUtf8) throws IOException {
+        BufferedInputStream encoded = new BufferedInputStream(content, SAMPLE_BYTES);
+        String start = new String(peek(encoded, SAMPLE_BYTES), ISO_8859_1);
+        if (start.isEmpty()) {
             throw ExtensionRequest.invalid("the file is empty");
         }
-        skipHole(in);
-        byte[] sample = peek(in, SAMPLE_BYTES);
-        String start = new String(sample, ISO_8859_1);
         for (Signature signature : SIGNATURES) {
             if (start.startsWith(signature.magic(), signature.offset())) {
                 throw refusal(signature.kind());
             }
         }
-        if (sample.length == 0 || isBinary(sample)) {
-            throw refusal("binary");
+        BufferedInputStream in = new BufferedInputStream(toUtf8.apply(encoded), SAMPLE_BYTES);
+        skipHole(in);
+        byte[] sample = peek(in, SAMPLE_BYTES);
+        // The reader would decompress gzip that follows a hole without a size limit.
+        if (sample.length == 0 || new String(sample, ISO_8859_1).startsWith(GZIP) || isBinary(sample)) {
+            throw refusal("binary, or UTF-16 without a byte order mark, which needs the encoding UTF-16LE or UTF-16BE");
         }
         return new LogFileReader(in);
     }
 
-    /**
-     * Skips leading NUL bytes, which appear if a log was truncated while being written. A single NUL is kept, because
-     * it indicates UTF-16.
-     */
+    /** Skips leading NUL bytes, which appear if a log was truncated while being written. */
     private static void skipHole(InputStream in) throws IOException {
-        if (!Arrays.equals(peek(in, 2), new byte[2])) {
-            return;
-        }
         int zeros = SAMPLE_BYTES;
         while (zeros == SAMPLE_BYTES) {
             int firstNonZero = Arrays.mismatch(peek(in, SAMPLE_BYTES), new byte[SAMPLE_BYTES]);

@@ -4,10 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.text.TextEncoding;
 import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogFileCursorTest {
     private static final String ENTRY = "{\"level\":\"warn\",\"msg\":\"a\\nb\"}";
@@ -27,6 +33,7 @@ class LogFileCursorTest {
         return stored.consumeLines(
                 chunk,
                 stored.chunkStart(),
+                TextEncoding.UTF_8,
                 false,
                 (text, isRest, _) -> lines.add(isRest ? lines.removeLast() + text : text));
     }
@@ -69,8 +76,32 @@ class LogFileCursorTest {
     void cursorStartingAtEndOfFileUsesTheCsvHeader() {
         String file = "level;msg\n" + ROW.repeat(200);
 
-        var _ = read(LogFileCursor.afterLastCompleteLine(bytes(file), bytes(file.substring(1000)), 1000), file + ROW);
+        LogFileCursor end =
+                LogFileCursor.afterLastCompleteLine(bytes(file), bytes(file.substring(1000)), 1000, TextEncoding.UTF_8);
+        var _ = read(end, file + ROW);
 
         assertThat(lines).containsExactly(ENTRY);
+    }
+
+    /** In Shift-JIS, these characters end with the bytes of a backslash and of a vertical bar. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Shift_JIS", "ISO-2022-JP", "GB18030", "UTF-16LE", "UTF-32BE"})
+    void fileInAnyEncodingGrowingByteByByteYieldsEachEntryOnce(String name) {
+        String entry = "{\"level\":\"warn\",\"msg\":\"ポ表\"}";
+        Map<String, String> entriesByFile = Map.of(
+                "ポ表\n".repeat(90), "ポ表",
+                "level|msg\n" + "warn|\"ポ表\"\n".repeat(90), entry,
+                "[\n" + (entry + ",\n").repeat(89) + entry + "]", entry);
+        entriesByFile.forEach((text, expected) -> {
+            lines.clear();
+            byte[] file = text.getBytes(Charset.forName(name));
+            LogFileCursor cursor = LogFileCursor.START;
+            for (int length = 0; length <= file.length; length++) {
+                ByteBuffer chunk = ByteBuffer.wrap(Arrays.copyOfRange(file, (int) cursor.chunkStart(), length));
+                cursor = cursor.consumeLines(
+                        chunk, cursor.chunkStart(), TextEncoding.named(name), false, (line, _, _) -> lines.add(line));
+            }
+            assertThat(lines).hasSize(90).containsOnly(expected);
+        });
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -62,7 +63,13 @@ class LogFileTailerTest {
                     folder.resolve(name), FakeLogSourceSink.allowing(List.of(folder), List.of()), network);
             InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
             follower = new LogFileTailer(
-                    files, fromEnd, project, new LogSourceHeapBudget(), clock.withZone(ZoneOffset.UTC), () -> 1);
+                    files,
+                    fromEnd,
+                    TextEncoding.UTF_8,
+                    project,
+                    new LogSourceHeapBudget(),
+                    clock.withZone(ZoneOffset.UTC),
+                    () -> 1);
         }
         while (follower.step() == 0) {
             nowMillis++;
@@ -397,5 +404,16 @@ class LogFileTailerTest {
                 .isZero();
 
         assertThatThrownBy(this::follow).hasMessageContaining("not a regular file");
+    }
+
+    @Test
+    void fileThatIsReadFromItsEndStillGivesItsColumnDirective() throws IOException {
+        fromEnd = true;
+        append("app.log", "#Software: IIS\n#Fields: date time s-ip\nold\n");
+        follow();
+        append("app.log", "new\n");
+        follow();
+
+        assertThat(project.texts).containsExactly("#Fields: date time s-ip", "new");
     }
 }

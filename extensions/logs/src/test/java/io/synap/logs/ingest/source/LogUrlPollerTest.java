@@ -25,7 +25,8 @@ class LogUrlPollerTest {
     private LogUrlPoller poller = poller("logs.example");
 
     private static LogSourceDefinition source(String url) {
-        return new LogSourceDefinition("p", "s", "s", "http", "", 0, "", "", "", url, Map.of(), 1000, false, 1, 0);
+        return new LogSourceDefinition(
+                "p", "s", "s", "http", "", 0, "", "", "", url, Map.of(), 1000, false, 1, 0, null);
     }
 
     private LogUrlPoller poller(String... hosts) {

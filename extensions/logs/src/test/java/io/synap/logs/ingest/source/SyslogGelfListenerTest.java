@@ -48,6 +48,7 @@ class SyslogGelfListenerTest {
         MessageFramer.read(
                 in,
                 MessageFramer.Framing.SYSLOG,
+                UTF_8,
                 heapBudget,
                 (bytes, length, isRest, cut) -> messages.add((isRest ? "+" : "")
                         + (length > 100 ? length + " bytes" : new String(bytes, 0, length, UTF_8))
@@ -125,7 +126,7 @@ class SyslogGelfListenerTest {
     void largeCompressedGelfOverTcpIsRejectedOnlyWhenHeapBudgetIsExhausted() throws IOException {
         FakeLogSourceNetwork network = new FakeLogSourceNetwork();
         LogSourceDefinition source =
-                new LogSourceDefinition("p", "s", "", "gelf", "tcp", 1, "", "", "", "", Map.of(), 0, false, 0, 0);
+                new LogSourceDefinition("p", "s", "", "gelf", "tcp", 1, "", "", "", "", Map.of(), 0, false, 0, 0, null);
         String text = "a long line, ".repeat(317);
         ByteArrayOutputStream sent = new ByteArrayOutputStream();
         for (String each : List.of(text, "short")) {

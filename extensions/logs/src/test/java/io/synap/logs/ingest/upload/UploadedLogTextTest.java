@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.logs.parse.LogFileReader;
+import io.synap.protocol.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,8 +28,12 @@ import org.junit.jupiter.api.Test;
 
 class UploadedLogTextTest {
     private static List<String> lines(byte[] file) throws IOException {
+        return lines(file, "");
+    }
+
+    private static List<String> lines(byte[] file, String encoding) throws IOException {
         try (UploadedLogText text = new UploadedLogText(new ByteArrayInputStream(file), 100_000)) {
-            LogFileReader reader = text.lines();
+            LogFileReader reader = text.lines(TextEncoding.named(encoding)::toUtf8);
             List<String> lines = new ArrayList<>();
             for (String line = reader.next(); line != null; line = reader.next()) {
                 lines.add(line);
@@ -49,8 +54,8 @@ class UploadedLogTextTest {
     void utf8Latin1AndUtf16UploadsAreDecodedWhetherPlainOrGzipped() throws IOException {
         for (Charset each : List.of(UTF_8, ISO_8859_1, UTF_16, UTF_16LE, UTF_16BE)) {
             byte[] file = "MZ grün\n\u001b[31mred\u001b[0m\n".getBytes(each);
-            assertThat(lines(file)).containsExactly("MZ grün", "red");
-            assertThat(lines(gzip(file))).containsExactly("MZ grün", "red");
+            assertThat(lines(file, each.name())).containsExactly("MZ grün", "red");
+            assertThat(lines(gzip(file), each.name())).containsExactly("MZ grün", "red");
         }
         assertThat(lines("ошибка диска\n".getBytes(UTF_16))).containsExactly("ошибка диска");
     }
@@ -69,6 +74,8 @@ class UploadedLogTextTest {
         byte[] tar = ("app.log" + "\0".repeat(250) + "ustar\0" + "text\n".repeat(2000)).getBytes(UTF_8);
         byte[] twice = gzip(gzip("text".getBytes(UTF_8)));
 
+        assertThatThrownBy(() -> lines("first line\n".getBytes(UTF_16LE)))
+                .hasMessageContaining("UTF-16 without a byte order mark");
         assertThatThrownBy(() -> lines(random)).hasMessageContaining("is binary");
         assertThatThrownBy(() -> lines(new byte[8192])).hasMessageContaining("is binary");
         assertThatThrownBy(() -> lines("%PDF-1.7\n".getBytes(UTF_8))).hasMessageContaining("a PDF document");
