@@ -103,7 +103,7 @@ test('the browser parses the cases of every format as the server does', ONCE_MOR
 });
 
 test('the browser reads encodings, gzip and time zones as the server does', async ({ page }) => {
-  const clockChanges = ['03-08 01:59', '03-08 02:30', '03-08 03:00', '11-01 00:59', '11-01 01:30', '11-01 02:00'];
+  const clockChanges = ['03-08 01:59', '03-08 02:30', '03-08 03:00', '11-01 01:30', '11-01 01:10', '11-01 02:00'];
   const lines = clockChanges.map((time) => `2020-${time}:00 \x1b[31mWARN\x1b[0m café 😀 \ufffd __proto__=1`);
   const windows = Buffer.from('\n2020-01-01 10:00:00 INFO 5 \x80 f\xfcr \x81\n{"msg":"a","__proto__":"b"}\n', 'latin1');
   const long = Buffer.from(`${'€'.repeat(30_000)}\n${'\tat a.B.c(B.java:1)\n'.repeat(600)}`);
@@ -111,7 +111,8 @@ test('the browser reads encodings, gzip and time zones as the server does', asyn
     'members of gzip': Buffer.concat([text(lines), windows, long, text(shopLog(400))].map((each) => gzipSync(each))),
     'UTF-16': Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le'),
   });
-  await compare(page, 'GMT-03:30', { 'UTF-16 with CR': Buffer.from(lines.join('\r'), 'utf16le').swap16() });
+  const bigEndian = Buffer.from(`\ufeff${lines.join('\r')}`, 'utf16le').swap16();
+  await compare(page, 'GMT-03:30', { 'UTF-16 with CR': bigEndian });
 });
 
 if (process.env.LOGHUB || existsSync(LOGHUB)) {

@@ -47,7 +47,7 @@ test('an unknown format is added with a live preview, and exports are previewed'
   await shows(page.getByRole('main'), /before\.log: .*No time was found in 2 of 2/);
   const preview = page.getByRole('region', { name: 'Preview' });
   for (const text of ['level;message\nwarn;"a\nb"', '{"events":[{"level":"warn","message":"a"}]}']) {
-    await choose(page, 'export', Buffer.from(text, 'utf16le'));
+    await choose(page, 'export', Buffer.from(`\ufeff${text}`, 'utf16le'));
     await shows(preview, /1 line in 1 entry.*warn 1/);
     await button(page, 'Discard').click();
   }
@@ -68,6 +68,23 @@ test('an unknown format is added with a live preview, and exports are previewed'
 
   await page.getByRole('link', { name: 'Files' }).click();
   await shows(preview, /till 2.*error 2/);
+});
+
+test('a file is previewed and uploaded in the encoding that the user sets', async ({ page }) => {
+  await createProject('legacy');
+  await page.goto('/#/logs?name=legacy&tab=files');
+  const preview = page.getByRole('region', { name: 'Preview' });
+  await choose(page, 'till.log', Buffer.from('2026-03-01 10:00:00 INFO gr\xfcn\n', 'latin1'));
+  await shows(preview, 'Invalid text was found in 1 line');
+
+  await page.getByLabel('Encoding').fill('windows-1252');
+  await page.getByLabel('Encoding').blur();
+  await shows(preview, 'grün');
+  await checkView(page);
+  await button(page, 'Upload').click();
+  await shows(page.getByRole('table', { name: 'Files' }), 'completed');
+  await page.getByRole('link', { name: 'till.log' }).click();
+  await shows(page.getByRole('main'), 'grün');
 });
 
 test('a preview says what is wrong with a file, and where it ends', async ({ page }) => {

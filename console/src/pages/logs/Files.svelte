@@ -6,6 +6,7 @@
   import { path } from 'synap-client';
   import { nameOf, start } from './analyses/api';
   import { call, list, recordsLink, summary, type Processed } from './api';
+  import { ENCODINGS } from './encoding';
   import Filter from './Filter.svelte';
   import Preview from './preview/Preview.svelte';
   import type { TabProps } from './tabs';
@@ -105,12 +106,25 @@
         {percent(upload.sentBytes / upload.file.size)}
         <button onclick={() => upload.cancel()}>Cancel</button>
       {:else}
+        <label>
+          Encoding
+          <input
+            list="log-encodings"
+            placeholder="UTF-8"
+            size="14"
+            value={upload.encoding}
+            onchange={({ currentTarget }) => (upload.encoding = currentTarget.value.trim())}
+          />
+        </label>
+        <datalist id="log-encodings">
+          {#each ENCODINGS as name (name)}<option value={name}></option>{/each}
+        </datalist>
         <button class="primary" onclick={() => upload.run().then(files.refresh)}>Upload</button>
         <button onclick={() => uploads.delete(project)}>Discard</button>
       {/if}
     </div>
     <Problem error={upload.error} />
-    <Preview {project} file={upload.file} {zone} />
+    <Preview {project} file={upload.file} encoding={upload.encoding} {zone} />
   </section>
 {:else}
   <label class="card stack">
@@ -126,7 +140,7 @@
 {#each failed as { id, name, error, lines } (id)}
   <p class="banner bad">
     <bdi>{name}</bdi>: {error}.
-    {#if lines > 0}Its first lines are kept, so delete it before you upload it again.{/if}
+    {#if lines > 0}Some of its lines are still stored.{/if}
   </p>
 {/each}
 {#each warned as { id, name, warnings } (id)}
@@ -145,7 +159,7 @@
   h2 {
     margin-right: auto;
   }
-  label {
+  label.card {
     align-items: center;
     padding: 1.5rem;
     border: 2px dashed var(--edge);

@@ -3,7 +3,7 @@ import { session } from '$lib/session.svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import { path, SynapError } from 'synap-client';
 
-const KEPT = 'The list of files shows whether the server has kept lines.';
+const CHECK = 'The list of files shows whether the upload was complete.';
 
 /** The file that is chosen for each project. It stays, and its upload goes on, while the user looks at other pages. */
 export const uploads = new SvelteMap<string, Upload>();
@@ -13,6 +13,8 @@ addEventListener('beforeunload', (event) => {
 });
 
 export class Upload {
+  /** A charset name; empty for the default. */
+  encoding = $state('');
   running = $state(false);
   sentBytes = $state(0);
   error = $state.raw<unknown>();
@@ -46,15 +48,16 @@ export class Upload {
   /** `fetch`, and so the client, does not tell how much it has sent. */
   #send(): Promise<void> {
     const request = (this.#request = new XMLHttpRequest());
-    request.open('POST', path`api/v1/projects/${this.project}/files?name=${this.file.name}`);
+    const encoding = this.encoding && `&encoding=${encodeURIComponent(this.encoding)}`;
+    request.open('POST', path`api/v1/projects/${this.project}/files?name=${this.file.name}` + encoding);
     request.setRequestHeader('Content-Type', 'application/octet-stream');
     if (session.token) request.setRequestHeader('Authorization', `Bearer ${session.token}`);
     request.responseType = 'json';
     request.upload.onprogress = ({ loaded }) => (this.sentBytes = loaded);
     return new Promise((resolve, reject) => {
       request.onload = () => (request.status < 300 ? resolve() : reject(refusalOf(request)));
-      request.onerror = () => reject(new Error(`The connection was lost, or the file has changed. ${KEPT}`));
-      request.onabort = () => reject(new Error(`The upload is cancelled. ${KEPT}`));
+      request.onerror = () => reject(new Error(`The connection was lost, or the file has changed. ${CHECK}`));
+      request.onabort = () => reject(new Error(`The upload is cancelled. ${CHECK}`));
       request.send(this.file);
     });
   }
@@ -62,6 +65,6 @@ export class Upload {
 
 function refusalOf({ status, response }: XMLHttpRequest): SynapError {
   const problem: { code?: string; detail?: string } | null = response;
-  const text = problem?.detail ?? `The server returned HTTP ${status}. ${KEPT}`;
+  const text = problem?.detail ?? `The server returned HTTP ${status}. ${CHECK}`;
   return new SynapError(problem?.code ?? 'HTTP_ERROR', text, { status });
 }

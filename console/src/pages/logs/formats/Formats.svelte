@@ -17,9 +17,9 @@
   let unreadable = $state.raw<unknown>();
 
   $effect(() => {
-    const file = uploads.get(project)?.file;
-    if (file)
-      sampleOf(file).then(
+    const upload = uploads.get(project);
+    if (upload)
+      sampleOf(upload.file, upload.encoding).then(
         (text) => (sample ||= text),
         (error) => (unreadable = error),
       );

@@ -1,6 +1,7 @@
 import { link } from '$lib/route.svelte';
 import { path } from 'synap-client';
 import { call } from '../api';
+import { decoderOf } from '../encoding';
 
 export interface Format {
   name: string;
@@ -43,16 +44,13 @@ export function parsePairs(field: string, text: string): Record<string, string> 
 }
 
 /** The first lines of a file. */
-export async function sampleOf(file: Blob): Promise<string> {
+export async function sampleOf(file: Blob, encoding: string): Promise<string> {
   let start = new Uint8Array(await file.slice(0, SAMPLE_BYTES).arrayBuffer());
   if (start[0] === 0x1f && start[1] === 0x8b) {
     const reader = file.stream().pipeThrough(new DecompressionStream('gzip')).getReader();
     start = (await reader.read()).value?.slice(0, SAMPLE_BYTES) ?? new Uint8Array();
     await reader.cancel();
   }
-  const encoding =
-    start[0] === 0xff || start[1] === 0 ? 'utf-16le' : start[0] === 0xfe || start[0] === 0 ? 'utf-16be' : 'utf-8';
-  let text = new TextDecoder(encoding).decode(start, { stream: true });
-  if (encoding === 'utf-8' && text.includes('\uFFFD')) text = new TextDecoder('windows-1252').decode(start);
+  const text = decoderOf(start, encoding).decode(start, { stream: true });
   return start.length === SAMPLE_BYTES && text.includes('\n') ? text.slice(0, text.lastIndexOf('\n')) : text;
 }

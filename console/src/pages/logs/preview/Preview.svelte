@@ -8,7 +8,7 @@
   import { formatsLink, formatsOf } from '../formats/api';
   import { BYTES_MAX, LINES_MAX, type Outcome, type Part, type Question } from './messages';
 
-  let { project, file, zone }: { project: string; file: File; zone: string } = $props();
+  let { project, file, encoding, zone }: { project: string; file: File; encoding: string; zone: string } = $props();
 
   const UNTIMED_SHARE_MAX = 0.1;
   const formats = new Poll((signal) => formatsOf(project, signal), Infinity);
@@ -30,7 +30,7 @@
     };
     worker.onerror = ({ message }) =>
       end({ isWhole: false, cutLines: 0, failure: message || 'the parser was not loaded' });
-    worker.postMessage({ file, zone, formats: formats.value } satisfies Question);
+    worker.postMessage({ file, encoding, zone, formats: formats.value } satisfies Question);
     return () => worker.terminate();
   });
 
@@ -45,7 +45,7 @@
 {#if !result}
   <p role="status">Parsing…</p>
 {:else}
-  {const { entries, isWhole, cutLines, untimedEntries: untimed = 0, failure } = $derived(result)}
+  {const { entries, isWhole, cutLines, untimedEntries: untimed = 0, invalidLines = 0, failure } = $derived(result)}
   {const lines = $derived(entries.reduce((sum, entry) => sum + entry.lines, 0))}
   {#if failure}
     <Problem error="{entries.length > 0 ? 'The preview ends early' : 'There is no preview'}: {failure}." />
@@ -54,6 +54,9 @@
       This is only the start of the file: a preview reads at most {plural(LINES_MAX, 'line')} and {bytes(BYTES_MAX)}.
       The upload sends all of it.
     </p>
+  {/if}
+  {#if invalidLines > 0}
+    <p class="banner warn">Invalid text was found in {plural(invalidLines, 'line')}. Set the encoding of the file.</p>
   {/if}
   {#if untimed > entries.length * UNTIMED_SHARE_MAX}
     <p class="banner warn">

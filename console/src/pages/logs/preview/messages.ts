@@ -7,6 +7,7 @@ export const BYTES_MAX = 32 << 20;
 
 export interface Question {
   file: Blob;
+  encoding?: string;
   zone: string;
   formats?: Format[];
 }
@@ -16,6 +17,8 @@ export interface Outcome {
   cutLines: number;
   /** They show the time of the entry before them. */
   untimedEntries?: number;
+  /** They have U+FFFD or NUL, so the encoding may be wrong. */
+  invalidLines?: number;
   failure?: string;
 }
 

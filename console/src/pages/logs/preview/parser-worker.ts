@@ -1,4 +1,5 @@
 import type { Entry } from '../api';
+import { decoderOf } from '../encoding';
 import { BYTES_MAX, LINES_MAX, type Outcome, type Part, type Question } from './messages';
 import { addFormat, parse, type Receiver } from './parser.js';
 import { offsetsOf } from './zone';
@@ -29,8 +30,8 @@ class Sender implements Receiver {
     if (this.#last) this.#last.attributes[name] = value;
   }
 
-  end(isWhole: boolean, cutLines: number, untimedEntries: number): void {
-    this.#send({ isWhole, cutLines, untimedEntries });
+  end(isWhole: boolean, cutLines: number, untimedEntries: number, invalidLines: number): void {
+    this.#send({ isWhole, cutLines, untimedEntries, invalidLines });
   }
 
   fail(failure: string): void {
@@ -43,14 +44,25 @@ class Sender implements Receiver {
   }
 }
 
-onmessage = async ({ data: { file, zone, formats = [] } }: MessageEvent<Question>) => {
+/** Converts the chunks of a file to UTF-8. An empty chunk is the end. */
+function transcoder(encoding: string | undefined): (chunk: Int8Array) => Int8Array {
+  let decoder: TextDecoder | undefined;
+  return (chunk) => {
+    const bytes = new Uint8Array(chunk);
+    decoder ??= decoderOf(bytes, encoding);
+    if (decoder.encoding === 'utf-8') return chunk;
+    return new Int8Array(new TextEncoder().encode(decoder.decode(bytes, { stream: bytes.length > 0 })));
+  };
+}
+
+onmessage = async ({ data: { file, encoding, zone, formats = [] } }: MessageEvent<Question>) => {
   const sender = new Sender();
   try {
     const start = new Int8Array(await file.slice(0, BYTES_MAX + 1).arrayBuffer());
     for (const { name, pattern, fields, time_layout, entry_start, levels } of formats) {
       addFormat(name, pattern, Object.entries(fields).flat(), time_layout, entry_start, Object.entries(levels).flat());
     }
-    parse(start, BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
+    parse(start, transcoder(encoding), BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
   } catch (error) {
     sender.fail(error instanceof Error ? error.message : String(error));
   }

@@ -3,7 +3,7 @@ export interface Receiver {
   entry(body: string, message: string, timeMs: number, level: string, format: string, lines: number): void;
   origin(logger: string, thread: string, traceId: string, spanId: string): void;
   field(name: string, value: string): void;
-  end(isWhole: boolean, cutLines: number, untimedEntries: number): void;
+  end(isWhole: boolean, cutLines: number, untimedEntries: number, invalidLines: number): void;
   fail(reason: string): void;
 }
 
@@ -18,6 +18,7 @@ export function addFormat(
 
 export function parse(
   file: Int8Array,
+  toUtf8: (chunk: Int8Array) => Int8Array,
   bytesMax: number,
   linesMax: number,
   offsetSeconds: (localSeconds: number) => number,

@@ -40,9 +40,9 @@ public final class Preview {
         void field(String name, String value);
 
         /** @param isWhole false if a limit was reached */
-        void end(boolean isWhole, int cutLines, int untimedEntries);
+        void end(boolean isWhole, int cutLines, int untimedEntries, int invalidLines);
 
-        /** The server would refuse the file, or keep only the entries so far. */
+        /** The server would refuse the file. */
         void fail(String reason);
     }
 
@@ -55,6 +55,7 @@ public final class Preview {
     private final Receiver receiver;
     private int cutLines;
     private int untimedEntries;
+    private int invalidLines;
 
     private Preview(long nowMillis, Receiver receiver) {
         this.nowMillis = nowMillis;
@@ -79,20 +80,26 @@ public final class Preview {
     /** @param file all of it, or more than {@code bytesMax} */
     @JSExport
     public static void parse(
-            byte[] file, int bytesMax, int linesMax, Substitutes.Zone zone, double nowMillis, Receiver receiver) {
+            byte[] file,
+            TranscodingStream.Transcoder transcoder,
+            int bytesMax,
+            int linesMax,
+            Substitutes.Zone zone,
+            double nowMillis,
+            Receiver receiver) {
         Substitutes.zone = zone;
-        new Preview((long) nowMillis, receiver).run(file, bytesMax, linesMax);
+        new Preview((long) nowMillis, receiver).run(file, transcoder, bytesMax, linesMax);
     }
 
-    private void run(byte[] file, int bytesMax, int linesMax) {
+    private void run(byte[] file, TranscodingStream.Transcoder transcoder, int bytesMax, int linesMax) {
         try (UploadedLogText text = new UploadedLogText(new ByteArrayInputStream(file), bytesMax)) {
-            boolean isWhole = read(text.lines(), linesMax);
+            boolean isWhole = read(text.lines(in -> new TranscodingStream(in, transcoder)), linesMax);
             parseLines();
-            receiver.end(isWhole, cutLines, untimedEntries);
+            receiver.end(isWhole, cutLines, untimedEntries, invalidLines);
         } catch (SynapException e) {
             parseLines();
             if (e.code() == ErrorCode.BODY_TOO_LARGE) {
-                receiver.end(false, cutLines, untimedEntries);
+                receiver.end(false, cutLines, untimedEntries, invalidLines);
             } else {
                 receiver.fail(String.valueOf(e.getMessage()));
             }
@@ -110,6 +117,7 @@ public final class Preview {
             }
             lines.add(line);
             cutLines = (int) reader.cutLines();
+            invalidLines = (int) reader.invalidLines();
         }
         return true;
     }

@@ -1,15 +1,10 @@
 package io.synap.console;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.teavm.jso.JSBody;
 import org.teavm.jso.JSFunctor;
 import org.teavm.jso.JSObject;
@@ -32,7 +27,7 @@ public final class Substitutes {
         int offsetSeconds(double localSeconds);
     }
 
-    private static final Map<Charset, JSObject> DECODERS = new HashMap<>();
+    private static final JSObject DECODER = decoder();
 
     static Zone zone = localSeconds -> 0;
 
@@ -63,22 +58,13 @@ public final class Substitutes {
         return from;
     }
 
-    /** The parser asks only for Windows-1252, which browsers also know as ISO 8859-1. */
-    @Of("java.nio.charset.Charset")
-    static Charset forName(String name) {
-        return ISO_8859_1;
-    }
-
     @Of("io.synap.logs.parse.LogLineReader")
-    static String decodeBytes(byte[] bytes, int from, int length, Charset charset) {
-        JSObject decoder = DECODERS.computeIfAbsent(charset, each -> decoder(each.name()));
-        String text = decode(decoder, Int8Array.fromJavaArray(bytes), from, length);
-        // Java has no characters for five bytes of Windows-1252.
-        return charset.equals(ISO_8859_1) ? replace(text, "[\\x80-\\x9f]", "\uFFFD") : text;
+    static String decodeBytes(byte[] bytes, int from, int length) {
+        return decode(DECODER, Int8Array.fromJavaArray(bytes), from, length);
     }
 
-    @JSBody(params = "name", script = "return new TextDecoder(name, { ignoreBOM: true });")
-    private static native JSObject decoder(String name);
+    @JSBody(script = "return new TextDecoder('utf-8', { ignoreBOM: true });")
+    private static native JSObject decoder();
 
     @JSBody(
             params = {"decoder", "bytes", "from", "length"},
