@@ -23,7 +23,8 @@ make_packages() {
     rm -rf "$packages"
     fill_tree "$tree" stored
     # These keep their paths, which the manual and the server's messages cite.
-    tar --create --directory "$home" --exclude=target docs grafana docker/certificate | tar --extract --directory "$tree"
+    tar --create --directory "$home" --exclude=target CHANGELOG.md docs grafana docker/certificate |
+        tar --extract --directory "$tree"
     chmod -R u=rwX,go=rX "$tree"
     note "packing $name.tar.gz …"
     tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip -8 >"$packages/$name.tar.gz"
@@ -64,7 +65,7 @@ make_debian_package() {
     note "packing synap_${version}_$architecture.deb …"
     mkdir -p "$root"/{DEBIAN,usr/bin,usr/lib/systemd/system,usr/share/bash-completion/completions,usr/share/doc/synap,etc/synap}
     "$tree/bin/synap" completion bash >"$root/usr/share/bash-completion/completions/synap"
-    mv "$tree"/{config.yml,THIRD-PARTY-NOTICES,docs,grafana,docker} "$root/usr/share/doc/synap"
+    mv "$tree"/{CHANGELOG.md,config.yml,THIRD-PARTY-NOTICES,docs,grafana,docker} "$root/usr/share/doc/synap"
     rm "$tree/LICENSE"
     cp "$from/copyright" "$root/usr/share/doc/synap"
     mv "$tree" "$root/usr/lib/synap"

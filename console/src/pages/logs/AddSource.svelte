@@ -23,16 +23,19 @@
     command: '',
     url: '',
     authorization: '',
+    encoding: '',
     interval_ms: undefined as number | undefined,
   });
   let form = $state(empty());
 
   /** The arguments of the chosen type. The settings of the server decide about the first one. */
   const own = $derived.by(() => {
+    const encoding = form.encoding.trim() || undefined;
     const { type, port, protocol, path, from, command, url, authorization, interval_ms } = form;
-    if (type === 'file') return { path, from };
-    if (type === 'command') return { command, interval_ms };
-    if (type === 'http') return { url, interval_ms, headers: authorization ? { authorization } : undefined };
+    if (type === 'file') return { path, from, encoding };
+    if (type === 'command') return { command, interval_ms, encoding };
+    if (type === 'http') return { url, interval_ms, encoding, headers: authorization ? { authorization } : undefined };
+    if (type === 'syslog') return { port, protocol, encoding };
     return type === 'push' ? {} : { port, protocol };
   });
 
@@ -105,5 +108,8 @@
       placeholder="optional"
       bind:value={form.interval_ms}
     />
+  {/if}
+  {#if 'encoding' in own}
+    <Field name="encoding" label="Encoding" placeholder="UTF-8" bind:value={form.encoding} />
   {/if}
 </Action>

@@ -12,8 +12,9 @@
 
   const left = new AbortController();
   onDestroy(() => left.abort());
+  const events = { java: 'Java code', cpu: 'CPU time (experimental)', alloc: 'Allocations' };
   let time = $state('30s');
-  let event = $state('cpu');
+  let event = $state('java');
   let note = $state('');
   let profile = $state.raw<Profile>();
 
@@ -38,7 +39,7 @@
 
 <Form submit="Record" inline run={record}>
   <Field name="duration_ms" label="Duration" required bind:value={time} />
-  <Field name="event" label="Event" options={{ cpu: 'CPU time', alloc: 'Allocations' }} bind:value={event} />
+  <Field name="event" label="Event" options={events} bind:value={event} />
 </Form>
 <p class="muted" aria-live="polite">
   {note || 'A profile shows where this server spends its time. Record it under load.'}

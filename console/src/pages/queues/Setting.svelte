@@ -44,7 +44,7 @@
       dedup_window_ms: millis('Deduplication window', 'How long a deduplication id is remembered.'),
       dead_letters_max: {
         label: 'Max dead letters',
-        hint: 'The oldest are deleted first. 0 keeps none.',
+        hint: `The oldest are deleted first. 0 keeps none; ${INT_MAX}: no limit.`,
         max: INT_MAX,
       },
       dead_letter_retention_ms: millis('Dead letter retention', 'Older ones are deleted; 0: no limit.'),

@@ -23,7 +23,11 @@
 
 <h2>Evidence</h2>
 <p class="muted">
-  {parts.length > 0 ? 'A redacted copy from the time of the ticket.' : 'The ticket has no patterns or findings.'}
+  {#if evidence.withheld}
+    The evidence quotes a room that you may not read.
+  {:else}
+    {parts.length > 0 ? 'A redacted copy from the time of the ticket.' : 'The ticket has no patterns or findings.'}
+  {/if}
   {#if evidence.records !== undefined}
     The analysis had {plural(evidence.records, 'record')} and {plural(evidence.errors ?? 0, 'error')}.
   {/if}

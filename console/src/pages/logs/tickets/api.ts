@@ -35,6 +35,7 @@ export const PARTS = {
 export type Part = keyof typeof PARTS;
 
 export type Evidence = Partial<Record<Part, Row[]>> & {
+  withheld?: boolean;
   records?: number;
   errors?: number;
   omitted?: Partial<Record<Part, number>>;

@@ -1,10 +1,7 @@
 package io.synap.cli.command;
 
-import java.nio.charset.Charset;
-import java.nio.charset.IllegalCharsetNameException;
-import java.nio.charset.UnsupportedCharsetException;
+import io.synap.protocol.text.TextEncoding;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The encoding of input lines. Immutable.
@@ -15,11 +12,17 @@ public record InputEncoding(Optional<String> name) {
     public static final CliParameter<String> NAME = CliParameter.text(
             "--encoding NAME",
             "",
-            "Encoding of the input, such as windows-1252, or binary to read lines as bytes. UTF-8 and UTF-16 are"
-                    + " detected.");
+            "Encoding of the input, such as windows-1252, or binary to read lines as bytes. The default is UTF-8, or"
+                    + " what a byte order mark says.");
+
+    /** The option of the commands that read a log. */
+    public static final CliParameter<String> OF_LOG = CliParameter.text(
+            "--encoding NAME",
+            "",
+            "Encoding of the log, such as windows-1252, Shift_JIS or UTF-16LE. The default is UTF-8, or what a byte"
+                    + " order mark says.");
 
     private static final String BINARY = "binary";
-    private static final Set<String> DETECTED = Set.of("UTF-8", "UTF-16", "UTF-32");
 
     public static InputEncoding of(CliInvocation run) {
         return new InputEncoding(run.find(NAME));
@@ -29,15 +32,13 @@ public record InputEncoding(Optional<String> name) {
         return name.isPresent() && name.get().equalsIgnoreCase(BINARY);
     }
 
-    /** Returns the explicit charset; empty if the input is binary or its encoding is detected from the first bytes. */
-    Optional<Charset> charset() {
-        try {
-            return isBinary()
-                    ? Optional.empty()
-                    : name.map(Charset::forName).filter(each -> !DETECTED.contains(each.name()));
-        } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {
-            throw new IllegalArgumentException(
-                    "'" + name.orElse("") + "' is not an encoding; use for example windows-1252, UTF-8 or binary", e);
-        }
+    /** Returns the encoding of input without a byte order mark. Binary input has the line ends of UTF-8. */
+    TextEncoding declared() {
+        return isBinary() ? TextEncoding.UTF_8 : TextEncoding.named(name.orElse(""));
+    }
+
+    /** Returns the value of {@link #OF_LOG}. */
+    public static TextEncoding ofLog(CliInvocation run) {
+        return TextEncoding.named(run.find(OF_LOG).orElse(""));
     }
 }

@@ -5,6 +5,7 @@ import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
@@ -15,7 +16,6 @@ public final class InputLineReader {
 
     private final InputStream in;
     private final byte[] buffer = new byte[64 * 1024];
-    private final boolean isEncodingKnown;
     private final boolean isText;
     private TextEncoding encoding;
     private byte[] lineEnd;
@@ -26,9 +26,15 @@ public final class InputLineReader {
     public InputLineReader(InputStream in, InputEncoding configured) {
         this.in = in;
         this.isText = !configured.isBinary();
-        this.isEncodingKnown = configured.charset().isPresent() || configured.isBinary();
-        this.encoding = configured.charset().map(TextEncoding::new).orElse(TextEncoding.UTF_8);
-        this.lineEnd = "\n".getBytes(encoding.charset());
+        this.encoding = configured.declared();
+        this.lineEnd = lineEndOf(encoding.charset());
+    }
+
+    /** Leaves out the byte order mark that some encoders write. Those charsets that only decode extend ASCII. */
+    private static byte[] lineEndOf(Charset charset) {
+        Charset encoder = charset.canEncode() ? charset : StandardCharsets.US_ASCII;
+        byte[] two = "\n\n".getBytes(encoder);
+        return Arrays.copyOfRange(two, "\n".getBytes(encoder).length, two.length);
     }
 
     /**
@@ -61,11 +67,10 @@ public final class InputLineReader {
         int octet = readByte();
         while (octet >= 0) {
             line.write(octet);
-            // Detects the encoding again after each of the first few bytes, because it determines the bytes of the line
-            // terminator.
-            if (lineNumber == 1 && line.size() <= TextEncoding.START_BYTES && !isEncodingKnown) {
-                encoding = TextEncoding.of(line.toByteArray());
-                lineEnd = "\n".getBytes(encoding.charset());
+            // A byte order mark determines the bytes of the line terminator.
+            if (lineNumber == 1 && line.size() <= TextEncoding.MARK_BYTES_MAX && isText) {
+                encoding = encoding.orMarkOf(line.toByteArray(), line.size());
+                lineEnd = lineEndOf(encoding.charset());
             }
             if (octet == lineEnd[lineEnd.length - 1] && line.endsWith(lineEnd)) {
                 break;
@@ -116,12 +121,13 @@ public final class InputLineReader {
 
     private byte[] toUtf8(byte[] line) {
         try {
-            String text = encoding.decode(line);
+            String text = encoding.decodeText(line);
             return text.getBytes(StandardCharsets.UTF_8);
         } catch (NotTextException e) {
             throw new IllegalArgumentException(
                     "line " + lineNumber + ": " + e.getMessage()
-                            + "; set the encoding of the input, such as --encoding windows-1252",
+                            + "; set the encoding of the input, such as --encoding "
+                            + (e.isNul() ? "UTF-16LE or --encoding binary" : "windows-1252"),
                     e);
         }
     }

@@ -28,11 +28,11 @@ public final class ProfilerCliCommand {
     private static final CliParameter<String> EVENT = CliParameter.choice(
                     "--event WORD",
                     "",
-                    "What to sample: cpu, java for only Java code, or alloc for allocations.",
-                    "cpu",
+                    "What to sample: java for Java code, cpu for CPU time (experimental), or alloc for allocations.",
                     "java",
+                    "cpu",
                     "alloc")
-            .withDefault("cpu");
+            .withDefault("java");
     private static final CliParameter<Path> OUT = CliParameter.file("--out FILE", "", "Where to write the flame graph.")
             .withDefault(Path.of("profile.html"));
     private static final CliParameter<Path> COLLAPSED =

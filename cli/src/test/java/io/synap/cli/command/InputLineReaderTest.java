@@ -50,11 +50,12 @@ class InputLineReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE"})
-    void utf16AndUtf32InputIsDecodedWithOrWithoutAByteOrderMark(String charset) {
+    void utf16AndUtf32InputIsDecodedByItsByteOrderMarkOrItsName(String charset) {
         String text = "größe ☃\r\n\r\nȊ\u0a0a\r\n";
         assertThat(read(("\ufeff" + text).getBytes(Charset.forName(charset))))
                 .containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
-        assertThat(read(text.getBytes(Charset.forName(charset)))).containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
+        assertThat(read(text.getBytes(Charset.forName(charset)), charset))
+                .containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
         assertThat(read("日本\n".getBytes(Charset.forName(charset)), charset)).containsExactly("1:日本");
     }
 
@@ -78,5 +79,13 @@ class InputLineReaderTest {
         assertThatThrownBy(lines::next)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("line 1 holds more than");
+    }
+
+    @Test
+    void utf16WithoutAByteOrderMarkIsRefusedWithItsCause() {
+        for (String encoding : List.of("", "UTF-16")) {
+            assertThatThrownBy(() -> read("a\nb\n".getBytes(StandardCharsets.UTF_16LE), encoding))
+                    .hasMessageContainingAll("line 1", "UTF-16 without a byte order mark", "--encoding UTF-16LE");
+        }
     }
 }

@@ -187,7 +187,10 @@ public final class QueueSettings {
         return intSetting(FAIRNESS_EVERY);
     }
 
-    /** The maximum number of dead letters; the oldest are removed first, and 0 keeps none. Default: 100,000. */
+    /**
+     * The maximum number of dead letters; the oldest are removed first, and 0 keeps none. The default,
+     * {@link Integer#MAX_VALUE}, means no limit.
+     */
     public QueueSettings deadLettersMax(int letters) {
         return with(DEAD_LETTERS_MAX, ClientQueueArgumentChecks.notNegative("deadLettersMax", letters));
     }

@@ -240,9 +240,6 @@ public final class OperationType {
     /** The lowest feature level at which this release writes. Every release that has it knows all types above. */
     public static final int FEATURE_LEVEL_MIN = 9;
 
-    /** The feature level of a QUEUE_PUBLISH with {@link OperationFlags#OVERSHOOTS}. */
-    public static final int QUEUE_OVERSHOOT_LEVEL = 8;
-
     private OperationType() {}
 
     /** Whether the type is an operation or image item of shard migration. */

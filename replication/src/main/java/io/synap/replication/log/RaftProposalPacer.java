@@ -63,12 +63,9 @@ final class RaftProposalPacer {
         waitingRecords.incrementAndGet();
     }
 
-    /**
-     * Adapts to the network round trip to a quorum.
-     *
-     * @param inFlightMax the most entries that may be uncommitted
-     */
-    synchronized void setRoundTrip(long nanos, int inFlightMax) {
+    /** Adapts to the network round trip to a quorum. */
+    synchronized void setRoundTrip(long nanos) {
+        int inFlightMax = ReplicatedLog.IN_FLIGHT_MAX;
         // One entry more than the round trip holds covers the time of the disk.
         spacingNanos = Math.clamp(nanos / (inFlightMax - 1), SPACING_NANOS_MIN, SLOW_NANOS);
         overlapMax = nanos < DISTANT_NANOS ? 1 : (int) Math.min(inFlightMax, nanos / spacingNanos + 1);

@@ -76,7 +76,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     public static final int IN_FLIGHT_MAX = 32;
 
     /**
-     * The most uncommitted entries until {@link #enableDeepPipeline}, and on a fast network. An entry without a count
+     * The most uncommitted entries on a fast network. An entry without a count
      * implies this bound, so it must be the same in all versions.
      */
     static final int SHALLOW_IN_FLIGHT_MAX = 4;
@@ -107,7 +107,6 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private final List<LogPositionListener> commitListeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
     private long inFlightBytes; // guarded by inFlight
-    private volatile BooleanSupplier isDeepPipelineEnabled = () -> false;
 
     /** The largest record that was refused for lack of disk space since the last {@link #takeRefusedBytes}. */
     private final AtomicLong refusedBytes = new AtomicLong();
@@ -185,14 +184,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         }
     }
 
-    /** Allows {@link #IN_FLIGHT_MAX} uncommitted entries once the condition holds. It must ensure that every member reads their count. */
-    public void enableDeepPipeline(BooleanSupplier condition) {
-        isDeepPipelineEnabled = condition;
-    }
-
     /** Sets the network round trip to a quorum, which decides how many small entries overlap. */
     public void setRoundTrip(long nanos) {
-        pacer.setRoundTrip(nanos, isDeepPipelineEnabled.getAsBoolean() ? IN_FLIGHT_MAX : SHALLOW_IN_FLIGHT_MAX);
+        pacer.setRoundTrip(nanos);
     }
 
     /** Steps down: the commit position does not advance any more. */

@@ -45,7 +45,7 @@ class RaftProposalPacerTest {
 
     @Test
     void smallEntriesOverlapAtEvenIntervalsAtADistance() {
-        pace.setRoundTrip(40 * MILLI, ReplicatedLog.IN_FLIGHT_MAX);
+        pace.setRoundTrip(40 * MILLI);
         pace.onProposed(0);
 
         assertThat(pace.delayNanos(100, 1)).isEqualTo(RaftProposalPacer.SPACING_NANOS_MIN - 1);
@@ -53,17 +53,17 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void shallowPipelineIsSpreadOverTheRoundTrip() {
-        pace.setRoundTrip(30 * MILLI, 4);
+    void pipelineIsSpreadOverALongRoundTrip() {
+        pace.setRoundTrip((ReplicatedLog.IN_FLIGHT_MAX - 1) * 10 * MILLI);
         pace.onProposed(0);
 
-        assertThat(pace.overlapMax()).isEqualTo(4);
+        assertThat(pace.overlapMax()).isEqualTo(ReplicatedLog.IN_FLIGHT_MAX);
         assertThat(pace.delayNanos(100, 9 * MILLI)).isEqualTo(MILLI);
     }
 
     @Test
     void commitsThatAreSlowerThanTheRoundTripDoNotAddEntries() {
-        pace.setRoundTrip(RaftProposalPacer.DISTANT_NANOS, ReplicatedLog.IN_FLIGHT_MAX);
+        pace.setRoundTrip(RaftProposalPacer.DISTANT_NANOS);
         for (int i = 0; i < pace.overlapMax(); i++) {
             pace.onProposed(0);
         }
@@ -75,7 +75,7 @@ class RaftProposalPacerTest {
 
     @Test
     void smallEntriesDoNotOverlapOnAFastNetwork() {
-        pace.setRoundTrip(RaftProposalPacer.DISTANT_NANOS - 1, ReplicatedLog.IN_FLIGHT_MAX);
+        pace.setRoundTrip(RaftProposalPacer.DISTANT_NANOS - 1);
         pace.onProposed(0);
 
         assertThat(pace.delayNanos(100, RaftProposalPacer.SLOW_NANOS - 1)).isPositive();
@@ -83,7 +83,7 @@ class RaftProposalPacerTest {
 
     @Test
     void noEntryLingersAtADistance() {
-        pace.setRoundTrip(40 * MILLI, ReplicatedLog.IN_FLIGHT_MAX);
+        pace.setRoundTrip(40 * MILLI);
         commitBesideOtherClients(40 * MILLI);
 
         assertThat(pace.delayNanos(200, 40 * MILLI)).isZero();

@@ -257,12 +257,11 @@ final class ReplicatedLogTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, true, 10, 4", "100, false, 10, 4", "100, true, 10, 32", "100, true, 1000000, 4"})
-    void pipelineIsDeepOnlyForSmallEntriesAtADistanceThatAllMembersExpect(
-            int roundTripMillis, boolean enabled, int bytes, int expectedEntries) throws IOException {
+    @CsvSource({"0, 10, 4", "100, 10, 32", "100, 1000000, 4"})
+    void pipelineIsDeepOnlyForSmallEntriesAtADistance(int roundTripMillis, int bytes, int expectedEntries)
+            throws IOException {
         try (Member member = new Member(3, true)) {
             member.log.becomeLeader(TERM, proposed::add);
-            member.log.enableDeepPipeline(() -> enabled);
             member.log.setRoundTrip(TimeUnit.MILLISECONDS.toNanos(roundTripMillis));
             do {
                 var _ = member.write(1, "a", bytes);

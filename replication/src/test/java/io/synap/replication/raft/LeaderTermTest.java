@@ -3,6 +3,7 @@ package io.synap.replication.raft;
 import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.replication.log.ReplicatedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +16,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.util.introspection.PropertyOrFieldSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -87,10 +88,9 @@ final class LeaderTermTest {
 
     @Test
     void idleLeaderAdaptsItsPipelineToTheRoundTrip() {
-        AtomicBoolean adapted = new AtomicBoolean();
-        members.forEach(member -> member.log.enableDeepPipeline(() -> adapted.getAndSet(true)));
+        ReplicatedLog log = awaitLeader(0).log;
 
-        awaitTrue(adapted::get);
+        awaitTrue(() -> (long) PropertyOrFieldSupport.EXTRACTION.getValueOf("pacer.spacingNanos", log) > 0);
     }
 
     @Test

@@ -32,8 +32,8 @@ public final class LiveSettings {
     /** Commits replicated settings in a cluster, without blocking. */
     @FunctionalInterface
     public interface Replicator {
-        /** Completes with false if the cluster cannot replicate settings yet. */
-        CompletionStage<Boolean> commit(Map<String, String> changes);
+        /** Completes when the changes are committed, and in effect on this server. */
+        CompletionStage<?> commit(Map<String, String> changes);
     }
 
     /**
@@ -56,7 +56,11 @@ public final class LiveSettings {
     private final @Nullable ConfigSource source;
     private volatile LoadedConfig effective;
 
-    private volatile Replicator replicator = _ -> CompletableFuture.completedFuture(false);
+    /** Until the node has joined its cluster, changes become pending. */
+    private volatile Replicator replicator = changes -> {
+        applyLocally(changes);
+        return CompletableFuture.completedFuture(null);
+    };
 
     // This server's own settings, without the committed and pending layers. Guarded by this.
     private LoadedConfig local;
@@ -135,12 +139,9 @@ public final class LiveSettings {
             applyLocally(changes);
             return CompletableFuture.completedFuture(null);
         }
-        // If the cluster cannot replicate settings yet, apply all changes locally, which makes the replicated settings
-        // pending.
         return replicator
                 .commit(replicated)
-                .thenAccept(isCommitted ->
-                        applyLocally(isCommitted ? filterByReplicated(changes, /* replicated= */ false) : changes));
+                .thenRun(() -> applyLocally(filterByReplicated(changes, /* replicated= */ false)));
     }
 
     private void validate(Map<String, String> changes) {

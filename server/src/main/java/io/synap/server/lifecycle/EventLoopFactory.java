@@ -73,7 +73,6 @@ final class EventLoopFactory {
     static Transport configuredTransport(ServerConfig config) {
         return switch (config.transport()) {
             case AUTO -> bestAvailable();
-            case IO_URING -> requireAvailable(Transport.IO_URING);
             case EPOLL -> requireAvailable(Transport.EPOLL);
             case NIO -> Transport.NIO;
         };

@@ -85,8 +85,8 @@ public final class ExtensionWiring implements AutoCloseable {
                             sourceSockets,
                             new HttpAndMailSender(sourceSockets, config),
                             new AccountPasswords(),
-                            (GrantorCheck) (grantor, project) ->
-                                    handlerDependencies().accounts().mayReadLogs(grantor, project),
+                            (GrantorCheck) (grantor, domain, name) ->
+                                    handlerDependencies().accounts().mayRead(grantor, domain, name),
                             ExtensionHistoryAdapter.of(node.history(), dataFolder),
                             (ExtensionFeatureLevel) node.featureLevel()::use,
                             (ExtensionStorageBudget)

@@ -116,8 +116,8 @@ public final class SynapServer {
     private int respPort;
     private volatile boolean restartRequested;
 
-    /** The endpoint for in-process clients, created on first use. Guarded by this. */
-    private @Nullable EmbeddedEndpoint embedded;
+    /** The endpoint for in-process clients, created on first use. Written while this is locked. */
+    private volatile @Nullable EmbeddedEndpoint embedded;
 
     /** Null outside a cluster. */
     private volatile @Nullable RemoteCommandServer remoteCommands;
@@ -349,8 +349,16 @@ public final class SynapServer {
     private void registerListeners() {
         liveSettings.onChange(storage::applySettings);
         liveSettings.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
-        storage.node().onFailure(reason -> stopRequested.countDown());
+        storage.node().onFailure(this::onStorageFailure);
         ClockCorrectionStore.watch(storage.node());
+    }
+
+    private void onStorageFailure(Throwable reason) {
+        stopRequested.countDown();
+        EmbeddedEndpoint endpoint = embedded;
+        if (endpoint != null) {
+            endpoint.onStorageFailure(reason);
+        }
     }
 
     private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {

@@ -54,7 +54,7 @@ public final class FileUploadDescriptors {
     public static final CommandSpec UPLOAD_FILE = ALL.write(
                     "logs.upload_file", "Uploads a log file, as the body or in a form.")
             .notCallableByName()
-            .takes(optional(LogCommandFields.NAME, WAIT))
+            .takes(optional(LogCommandFields.NAME, LogCommandFields.ENCODING, WAIT))
             .returns(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
             .route(CommandRoute.post(PROJECT_PATH + "/files")
                     .withBody(CommandRoute.Body.STREAM)

@@ -48,7 +48,11 @@ public final class LogCommandFields {
             "problems",
             JsonType.INTEGER,
             "Line counts by ingestion problem: cut (truncated), rejected, dropped, unparsed, wrong_time, failed,"
-                    + " ambiguous_date, out_of_order or duplicate.");
+                    + " ambiguous_date, out_of_order, duplicate or invalid_text.");
+    public static final Field ENCODING = string(
+            "encoding",
+            "The charset of the text, such as windows-1252 or Shift_JIS. The default is UTF-8, and a byte order mark"
+                    + " overrides it.");
     public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
     static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
     public static final Field ENTRY_COUNT = integer("count", "The number of entries.");

@@ -10,6 +10,7 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.STRING;
 
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
@@ -41,8 +42,8 @@ public final class LogIngestDescriptors {
     public static final CommandSpec PUSH = SCOPED.write(
                     "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")
             .notCallableByName()
-            .takes(optional(SOURCE))
-            .returns(LINE_COUNTS)
+            .takes(optional(SOURCE, BATCH_ID, LogCommandFields.ENCODING))
+            .returns(LINE_COUNTS, optional(array("warnings", STRING, "A warning about lines with invalid text.")))
             .route(CommandRoute.post(PROJECT_PATH + "/logs").withBody(CommandRoute.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
             SHIPPER.write("logs.loki", "Adds lines to a project, with Loki's push.")

@@ -38,7 +38,7 @@ public final class LogSourceDescriptors {
             string("state", "The state of the source.").oneOf("running", "stopped", "failing");
 
     public static final FieldSchema TYPE_SETTINGS =
-            optional(PORT, PROTOCOL, PATH, FROM, COMMAND, URL, HEADERS, INTERVAL_MS);
+            optional(PORT, PROTOCOL, PATH, FROM, COMMAND, URL, HEADERS, INTERVAL_MS, LogCommandFields.ENCODING);
     private static final FieldSchema LOG_SOURCE_TYPE = type(
             "LogSource",
             PROJECT,
@@ -48,7 +48,7 @@ public final class LogSourceDescriptors {
             TYPE_SETTINGS,
             STATE,
             optional(
-                    string("reason", "Why it fails, or what it waits for."),
+                    string("reason", "Why it fails, what it waits for, or a warning about invalid text."),
                     integer("retries", "The number of consecutive failed attempts."),
                     integer("retry_ms", "The time of the next attempt.")),
             LogCommandFields.CREATED_MS,

@@ -21,7 +21,9 @@ public enum IngestProblem {
     /** The written time contradicts the neighbouring entries. */
     OUT_OF_ORDER,
     /** The line repeats one that is stored, and was skipped. */
-    DUPLICATE;
+    DUPLICATE,
+    /** The line has U+FFFD or NUL, so its encoding may be wrong. It is stored. */
+    INVALID_TEXT;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 

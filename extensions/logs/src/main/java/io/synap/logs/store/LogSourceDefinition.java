@@ -1,6 +1,8 @@
 package io.synap.logs.store;
 
+import io.synap.protocol.text.TextEncoding;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A user-defined log source of a project. Fields that do not apply to its type are empty or 0. Immutable.
@@ -11,6 +13,7 @@ import java.util.Map;
  * @param command a name in {@link LogAnalysisSettings#commands}
  * @param headers HTTP request headers, whose values are secret
  * @param deletedMillis when the source was soft-deleted; 0 otherwise
+ * @param encoding a charset name; null for the default
  */
 public record LogSourceDefinition(
         String project,
@@ -27,7 +30,8 @@ public record LogSourceDefinition(
         long intervalMillis,
         boolean stopped,
         long createdMillis,
-        long deletedMillis) {
+        long deletedMillis,
+        @Nullable String encoding) {
     public static final ProjectMetadataStore.Kind<LogSourceDefinition> KIND =
             new ProjectMetadataStore.Kind<>("source", LogSourceDefinition.class);
 
@@ -55,7 +59,13 @@ public record LogSourceDefinition(
                 intervalMillis,
                 isStopped,
                 createdMillis,
-                deleted);
+                deleted,
+                encoding);
+    }
+
+    /** The encoding of a log without a byte order mark. */
+    public TextEncoding textEncoding() {
+        return TextEncoding.named(encoding == null ? "" : encoding);
     }
 
     /** Omits the settings, which can contain secrets. */

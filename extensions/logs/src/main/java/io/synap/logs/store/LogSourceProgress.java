@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param untimedEntries the number of entries without a timestamp
  * @param entryNanos the timestamp of an uploaded file's last entry; 0 if there is none
  * @param firstStreamId the stream id of the source's first records event; null if unknown
+ * @param parserOutputs the saved states of the parsers' outputs, by stream hash; null if there are none
+ * @param columnDirectives the last {@code #Fields} lines, by stream hash; null if there are none
  */
 public record LogSourceProgress(
         String source,
@@ -32,10 +34,13 @@ public record LogSourceProgress(
         Map<String, String> parsers,
         long untimedEntries,
         long entryNanos,
-        @Nullable String firstStreamId) {
+        @Nullable String firstStreamId,
+        @Nullable Map<String, String> parserOutputs,
+        @Nullable Map<String, String> columnDirectives) {
     /** A source that has delivered nothing. */
     public static LogSourceProgress none(String source) {
-        return new LogSourceProgress(source, 0, 0, 0, Map.of(), Map.of(), 0, 0, "", false, Map.of(), 0, 0, null);
+        return new LogSourceProgress(
+                source, 0, 0, 0, Map.of(), Map.of(), 0, 0, "", false, Map.of(), 0, 0, null, null, null);
     }
 
     /** Returns a copy without the parser states, which only the worker needs. */
@@ -54,7 +59,9 @@ public record LogSourceProgress(
                 Map.of(),
                 untimedEntries,
                 entryNanos,
-                firstStreamId);
+                firstStreamId,
+                null,
+                null);
     }
 
     /** Whether at least a fifth of the entries have a timestamp. Fewer are dates that a log without timestamps quotes. */

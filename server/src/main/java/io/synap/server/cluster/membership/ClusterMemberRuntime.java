@@ -31,7 +31,6 @@ import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
@@ -194,8 +193,6 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 new BackpressuredReplayer(),
                 new RoleHandler(),
                 this::memberStatus);
-        raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
-        log.enableDeepPipeline(() -> node.featureLevel().allows(FeatureLevel.DEEP_PIPELINE));
         // Staleness is the age of the last applied entry. Once the leader's address is known, this member's clock
         // follows the leader's, and even an idle leader appends a digest every second.
         leaderTracker.setStalenessSource(() -> leaderTracker.leader() == null || divergenceDetector.hasDiverged()

@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -103,7 +102,7 @@ public final class ReplicatedSettingsStore {
                             () -> ShardGroupTopology.FIRST,
                             timeoutMillis,
                             SettingsRpcs.WRITE,
-                            () -> new WriteSettingsRequest(direct, changes, Optional.of(attempt.get())));
+                            () -> new WriteSettingsRequest(direct, changes, attempt.get()));
             sync.notifyGroups(RECORD, SettingsRpcs.PULL);
             // Wait until the local record contains the committed values, so that merging them changes nothing. A
             // follower applies the commit a moment later, and its client must read its own write.

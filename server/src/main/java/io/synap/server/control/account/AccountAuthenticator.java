@@ -477,12 +477,14 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return token;
     }
 
-    /** Whether a client that has lent its access is still valid, and may read a log project. */
-    public boolean mayReadLogs(Grantor grantor, String project) {
+    /** Whether a client that has lent its access is still valid, and may read an object. */
+    public boolean mayRead(Grantor grantor, PermissionDomain domain, String name) {
         AccountDirectory snapshot = directory;
-        EffectivePermissions permissions = issuers.permissionsOf(grantor, snapshot, clock.millis());
+        EffectivePermissions permissions = grantor.equals(Grantor.GUEST)
+                ? guestPermissions(snapshot)
+                : issuers.permissionsOf(grantor, snapshot, clock.millis());
         return permissions != null
-                && permissions.allows(PermissionDomain.LOGS, Permission.READ, project.getBytes(StandardCharsets.UTF_8))
+                && permissions.allows(domain, Permission.READ, name.getBytes(StandardCharsets.UTF_8))
                 && snapshot.lastRevocationMillis(grantor.revocation()) <= grantor.revokedMs();
     }
 

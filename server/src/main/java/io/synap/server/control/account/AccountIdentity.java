@@ -116,6 +116,9 @@ final class AccountIdentity implements ClientIdentity {
 
     @Override
     public Grantor grantor() {
+        if (client.issuer().equals(TokenIssuers.GUEST)) {
+            return Grantor.GUEST;
+        }
         AccountDirectory directory = directories.get();
         TokenClaims token = token();
         String account = TokenIssuers.accountOf(token == null ? client.issuer() : token.issuer());

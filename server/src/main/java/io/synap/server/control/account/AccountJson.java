@@ -113,10 +113,6 @@ final class AccountJson {
         return grants;
     }
 
-    static JsonObjectReader fields(Map<String, Object> members) {
-        return JsonObjectReader.of(MAPPER.valueToTree(members));
-    }
-
     private static JsonObjectReader read(String json) {
         try {
             return JsonObjectReader.of(MAPPER.readTree(json));

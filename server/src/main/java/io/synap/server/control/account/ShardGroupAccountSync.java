@@ -145,6 +145,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"
                     + " none if it has none; see auth.admin_key_file");
         }
+        AccountDirectory accounts = authenticator.directory();
+        if (!accounts.isEmpty() || accounts.roles().size() > UserRole.BUILT_IN.size()) {
+            throw new RpcRefusedException("these servers have users, API keys or roles, which those of the cluster"
+                    + " would replace; start them with empty folders");
+        }
         if (isJoining) {
             storeAuthRequired(cluster.requiresAuth());
         }

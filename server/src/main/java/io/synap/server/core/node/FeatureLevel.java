@@ -32,93 +32,6 @@ public final class FeatureLevel {
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", 9);
 
-    /** The level from which a recovered shard starts an incarnation, and shard groups tell each other of it. */
-    public static final int INCARNATIONS = 9;
-
-    /** The level from which settings are replicated, and shard groups share their function libraries. */
-    public static final int SHARED_STATE = 4;
-
-    /** The level from which the partitions and consumer groups of a topic can be in several shard groups. */
-    public static final int SHARED_TOPICS = 6;
-
-    /** The level from which members keep a connection to the leader, and serve their own clients. */
-    public static final int MEMBER_LINK = 6;
-
-    /** The level from which members apply a stored correction of the cluster clock. */
-    public static final int CLOCK_CORRECTION = 9;
-
-    /** The level from which a follower tells the leader that a forwarded client uses the external RESP port. */
-    public static final int EXTERNAL_CLIENTS = 9;
-
-    /** The level from which members start an election as soon as a majority has lost the leader. */
-    public static final int FORCED_ELECTIONS = 6;
-
-    /** The level from which members expect more than four uncommitted Raft entries. */
-    public static final int DEEP_PIPELINE = 9;
-
-    /** The level from which a leader reports a lost forwarded write, so that its followers can bypass it safely. */
-    public static final int DIRECT_ROUTES = 9;
-
-    /** The level from which a shard group handles the rebalancing RPCs. */
-    public static final int REBALANCE = 6;
-
-    /** The level from which the target of a shard migration accepts several chunks at a time. */
-    public static final int MIGRATION_WINDOW = 9;
-
-    /** The level from which rooms can keep their history on disk. */
-    public static final int HISTORY = 7;
-
-    /** The level from which small rooms are sealed whole, and members know the default {@code memory_bytes}. */
-    public static final int SMALL_ROOM_HISTORY = 8;
-
-    /** The level from which small history files are merged. */
-    public static final int HISTORY_MERGES = 9;
-
-    /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
-    public static final int EVICTION_POLICIES = 7;
-
-    /** The level from which a recreated shared consumer group continues the delivery numbering of the deleted group. */
-    public static final int CONTINUED_DELIVERIES = 7;
-
-    /** The level from which no leader serves its stale copy of a shard that another shard group has taken over. */
-    public static final int SUPERSEDED_SHARDS = 7;
-
-    /**
-     * The level from which a member forwards requests within a session on the leader, which fences requests of older
-     * session epochs.
-     */
-    public static final int MEMBER_SESSIONS = 8;
-
-    /** The level from which a shard group executes commands, reports subscriptions and stores access records for others. */
-    public static final int REMOTE_COMMANDS = 8;
-
-    /** The level from which shard groups read each other's change feed, and members accept its cursors. */
-    public static final int CLUSTER_FEED = 8;
-
-    /** The level from which a shard group searches its events for other groups. */
-    public static final int EVENT_SEARCH = 8;
-
-    /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */
-    public static final int RELAYED_CLIENT_IDS = 8;
-
-    /** The level from which an idempotency session also remembers the requests that changed nothing. */
-    public static final int REMEMBERED_NO_OPS = 8;
-
-    /** The level from which members know the action {@code watch} in accounts and tokens. */
-    public static final int WATCH_GRANTS = 8;
-
-    /** The level from which members know token revocations, and grants on the sessions resource. */
-    public static final int TOKEN_REVOCATIONS = 8;
-
-    /** The level from which topics can be altered and deduplicate publishes, and compaction covers existing events. */
-    public static final int TOPIC_CHANGES = 8;
-
-    /** The level from which a schedule can skip ticks that overlap. The jobs extension has a copy of this number. */
-    public static final int SCHEDULE_OVERLAP = 9;
-
-    /** The level from which queues limit deliveries across consumers, and postpone and promote messages. */
-    public static final int QUEUE_LIMITS = 9;
-
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
     /** The system record that stores the level. */
@@ -152,11 +65,6 @@ public final class FeatureLevel {
         if (!allows(requiredLevel) && requiredLevel > confirmedLevel) {
             throw new SynapException(ErrorCode.FEATURE_NOT_READY);
         }
-    }
-
-    /** As {@link #use(int)}. */
-    public void use(int requiredLevel, boolean isMember) {
-        use(requiredLevel);
     }
 
     /** Lets a leader {@link #use} a level that all members have confirmed, while its record is being committed. */
@@ -208,13 +116,9 @@ public final class FeatureLevel {
     /**
      * Starts tracking the system record.
      *
+     * @param initialLevel the level that the node has at least, whatever its record says
      * @param listener called with each level that exceeds all earlier ones, before it takes effect
      */
-    public void watch(IntConsumer listener) {
-        watch(0, listener);
-    }
-
-    /** As {@link #watch(IntConsumer)}, for a node that has at least this level, whatever its record says. */
     public void watch(int initialLevel, IntConsumer listener) {
         records.onChange(name -> {
             if (name.equals(RECORD_NAME)) {

@@ -246,16 +246,6 @@ public final class ShardAccessor {
         }
     }
 
-    /** Whether operations of this feature level (data format version) may be written. */
-    public boolean mayUseFeatureLevel(int level) {
-        return node.featureLevel().allows(level);
-    }
-
-    /** Whether the stored feature level has reached this one. */
-    public boolean hasFeatureLevel(int level) {
-        return node.featureLevel().allows(level);
-    }
-
     /** The time of the current batch on the engine's monotonic clock, see {@link NodeClock}. */
     public long now() {
         return now;

@@ -1,5 +1,6 @@
 package io.synap.server.core.rpc;
 
+import io.synap.protocol.oplog.OperationType;
 import java.util.function.Function;
 
 /**
@@ -12,7 +13,7 @@ import java.util.function.Function;
  * @param <R> the response
  * @param name identifies the RPC on the wire and in metrics
  * @param responseCodec returns the codec of the response to a request
- * @param featureLevel the level from which the receiving group supports the RPC; above {@link #LEVEL_MIN}, callers
+ * @param featureLevel the level from which the receiving group supports the RPC; above the lowest level, callers
  *     check it before they send, or the handler does before it changes anything
  * @param hasErrorCode whether the response starts with an error code, through which the handler's {@code SynapException}
  *     reaches the caller; otherwise the caller gets an {@code IOException}
@@ -26,8 +27,6 @@ public record ShardGroupRpc<Q, R>(
         int featureLevel,
         Admission admission,
         boolean hasErrorCode) {
-    /** The lowest feature level with which this release communicates. It equals {@code FeatureLevel.MIN}. */
-    public static final int LEVEL_MIN = 9;
 
     /** What an RPC can change. It decides what a failed attempt means for the client's request. */
     public enum Effect {
@@ -84,12 +83,12 @@ public record ShardGroupRpc<Q, R>(
                 idempotence,
                 request,
                 response,
-                LEVEL_MIN,
+                OperationType.FEATURE_LEVEL_MIN,
                 Admission.CLUSTER_GROUPS,
                 /* hasErrorCode= */ true);
     }
 
-    /** Declares an RPC that a level above {@link #LEVEL_MIN} introduces. */
+    /** Declares an RPC that a level above the lowest level introduces. */
     public ShardGroupRpc<Q, R> sinceLevel(int level) {
         return new ShardGroupRpc<>(
                 name, effect, idempotence, requestCodec, responseCodec, level, admission, hasErrorCode);

@@ -4,9 +4,9 @@ import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.server.core.rpc.ShardGroupRpc;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +166,9 @@ public final class ShardGroupTopology {
      * since this node started counts as the lowest supported level.
      */
     public int featureLevel(int group) {
-        return group == ownGroup ? ownLevel.getAsInt() : reportedLevels.getOrDefault(group, ShardGroupRpc.LEVEL_MIN);
+        return group == ownGroup
+                ? ownLevel.getAsInt()
+                : reportedLevels.getOrDefault(group, OperationType.FEATURE_LEVEL_MIN);
     }
 
     /** Sets the level that another group has reported. */
@@ -183,18 +185,14 @@ public final class ShardGroupTopology {
 
     /** Whether a group has reported a level below the lowest supported one. This node then only polls it. */
     public boolean isOutdated(int group) {
-        return !supportsLevel(group, ShardGroupRpc.LEVEL_MIN);
+        return !supportsLevel(group, OperationType.FEATURE_LEVEL_MIN);
     }
 
     /** Returns the error text for a group that {@link #isOutdated}. */
     public String describeOutdated(int group) {
         return "group " + group + " has feature level " + featureLevel(group) + ", but this version needs level "
-                + ShardGroupRpc.LEVEL_MIN + "; upgrade all members of that group to 1.2 or later, and start them";
-    }
-
-    /** Whether all other groups understand a feature level. */
-    public boolean otherGroupsSupportLevel(int level) {
-        return otherGroupNumbers.stream().allMatch(group -> supportsLevel(group, level));
+                + OperationType.FEATURE_LEVEL_MIN
+                + "; upgrade all members of that group to 1.2 or later, and start them";
     }
 
     /** The leader of another group; null if it is not known. */

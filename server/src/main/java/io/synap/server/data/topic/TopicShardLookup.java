@@ -251,7 +251,7 @@ final class TopicShardLookup {
         Settings settings = access.history()
                 .validateAndNormalizeSettings(changes, room == null ? StreamRoom.Config.UNBOUNDED : room.config());
         return new StreamOperation.Configure(
-                partition, Mode.UPDATE, settings, RoomCompactionRules.mustCompactExisting(access, room, settings));
+                partition, Mode.UPDATE, settings, RoomCompactionRules.mustCompactExisting(room, settings));
     }
 
     /** Returns a shard mask that has only the bit of this name's shard. */

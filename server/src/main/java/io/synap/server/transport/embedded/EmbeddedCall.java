@@ -178,7 +178,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         if (shard == ShardGroupTopology.LEADER
                 || (transport.forwardedShards & 1L << shard) == 0
                 || call.mayWait()
-                || !client.isSupportedFor(1L << shard)) {
+                || !client.isAvailable()) {
             return false;
         }
         reset();

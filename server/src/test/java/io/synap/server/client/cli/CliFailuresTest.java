@@ -66,6 +66,19 @@ class CliFailuresTest {
     }
 
     @Test
+    void logsSendCommandReadsItsEncodingAndCountsInvalidLines() {
+        byte[] log = "grün\nok\n".getBytes(StandardCharsets.ISO_8859_1);
+
+        assertThat(shell.run("logs send " + project + " --encoding windows-1252", new ByteArrayInputStream(log)))
+                .endsWith("2 accepted\n");
+        assertThat(shell.run("logs send " + project, new ByteArrayInputStream(log)))
+                .contains("--encoding")
+                .endsWith("2 accepted, 1 invalid_text\n");
+        Eventually.until(() ->
+                shell.run("logs read " + project + " --raw -q", "").equals("grün\nok\ngr\uFFFDn\nok\n"));
+    }
+
+    @Test
     void logsSendCommandSendsAllOfALongLine() {
         String line = "x".repeat(300_000) + "Quixote";
 

@@ -122,7 +122,6 @@ final class ShardGroupRpcGoldenTest {
 
     @Test
     void noRpcNeedsLessThanTheLowestFeatureLevelOrMoreThanTheHighest() {
-        assertThat(ShardGroupRpc.LEVEL_MIN).isEqualTo(FeatureLevel.MIN);
         assertThat(RPCS.values())
                 .allSatisfy(rpc -> assertThat(rpc.featureLevel()).isBetween(FeatureLevel.MIN, FeatureLevel.MAX));
     }

@@ -11,6 +11,7 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.extension.command.Grantor;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.Eventually;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
@@ -384,7 +385,7 @@ class TokenRenewalTest {
             var visitor = lab.bearer(lab.tokenFor("user-1", 600), "");
             String issuer = Objects.requireNonNull(visitor.token()).issuer();
             Grantor disconnected = visitor.grantor();
-            assertThat(lab.accounts.mayReadLogs(disconnected, "shop")).isTrue();
+            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop")).isTrue();
             int revocations = AccountWriter.EXPIRED_REVOCATIONS_MAX + 2;
 
             for (int user = 0; user < revocations; user++) {
@@ -399,7 +400,7 @@ class TokenRenewalTest {
             assertThat(lab.accounts.directory().revocations())
                     .hasSize(revocations - 1)
                     .doesNotContainKey(TokenRevocation.recordName("", "user-0"));
-            assertThat(lab.accounts.mayReadLogs(disconnected, "shop")).isFalse();
+            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop")).isFalse();
             assertThat(bystander.permissions()).isSameAs(compiled);
         }
     }

@@ -164,6 +164,9 @@ class UnifiedKeyspaceTest {
             http("PUT /streams/read/groups/only {\"type\":\"exclusive\"}");
             assertThat(http("GET /consumer-groups/only").has("http_status")).isFalse();
             assertThat(call("RENAME read other")).contains("exclusive groups read this room");
+            assertThat(List.of(call("SET kept v"), call("SWAPDB 1 2"))).containsOnly("OK");
+            assertThat(call("SWAPDB 0 1")).contains("exclusive groups read a room of database 0");
+            assertThat(call("GET kept")).isEqualTo("v");
             call(removal);
             Eventually.holds(() -> http("GET /consumer-groups/only").has("http_status"));
         }

@@ -155,11 +155,6 @@ class ConcurrentPipelinesTest {
                 client.get();
             }
             assertThat(server.bufferLimitsExceeded()).isZero();
-            // On io_uring Netty can miss that a client has disconnected while reading was paused; the idle timeout
-            // remains.
-            if ("io_uring".equals(System.getenv("SYNAP_SERVER_TRANSPORT"))) {
-                return;
-            }
             Eventually.until(() -> server.server().connectionCount() == 0);
             Eventually.until(() -> server.server().buffers().usedBytes() == 0);
             Eventually.until(() -> RequestHeapBudget.GLOBAL.reservedBytes() == 0);

@@ -229,10 +229,6 @@ class SlowClientTest {
         }
     }
 
-    /**
-     * Does not poll with INFO. On io_uring, writes complete asynchronously, so a reply counts until the next periodic
-     * check of its connection, and each INFO would report the reply before it.
-     */
     private static void awaitBuffersAtMost(RespTestServer server, long bytesMax) {
         Eventually.until(() -> server.server().buffers().usedBytes() <= bytesMax);
     }

@@ -22,9 +22,11 @@ public final class FilePatternMiner {
      *
      * @param patterns including the evicted ones
      * @param cutLines the entries that break off at the end of an export
+     * @param invalidLines the lines with invalid text
      * @param isExport whether the lines are the entries of a JSON or CSV export
      */
-    public record Summary(long lines, long patterns, long evictedPatterns, long cutLines, boolean isExport) {}
+    public record Summary(
+            long lines, long patterns, long evictedPatterns, long cutLines, long invalidLines, boolean isExport) {}
 
     /** The first batch is larger, because the parser learns the format from a whole batch before parsing it. */
     private static final int FIRST_BATCH_LINES = 5_000;
@@ -61,6 +63,7 @@ public final class FilePatternMiner {
                     miner.patterns().size() + miner.evictedCount(),
                     miner.evictedCount(),
                     fileMiner.reader.cutLines(),
+                    fileMiner.reader.invalidLines(),
                     fileMiner.reader.isExport());
         } catch (UncheckedIOException e) {
             throw e.getCause();

@@ -13,6 +13,7 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +28,27 @@ final class LogSourceParseState {
 
     private static final int STREAM_BYTES = 400;
 
+    /** The limit for the stored outputs of all parsers, and again for the column directives. */
+    private static final int STORED_CHARS_MAX = 32 << 10;
+
+    /** A parser that has not been needed since it was saved. */
+    private record SavedParser(String state, String outputs) {
+        static SavedParser of(Object value) {
+            return value instanceof LogStreamParser parser
+                    ? new SavedParser(parser.save(), parser.saveOutputs())
+                    : (SavedParser) value;
+        }
+    }
+
     private final String id;
     private final boolean isUpload;
     private final EntryTimeInheritance times;
     private final IngestCounts totals;
     /** Maps a stream hash to its parser, or to the parser's saved state until it is needed. */
     private final LinkedHashMap<String, Object> parsers = new LinkedHashMap<>();
+
+    /** The {@code #Fields} lines by stream hash, least recently used first. They outlast the eviction of a parser. */
+    private final LinkedHashMap<String, String> columnDirectives = new LinkedHashMap<>();
 
     private ProjectLogFormats formats = ProjectLogFormats.NONE;
     private long firstMillis;
@@ -47,7 +63,10 @@ final class LogSourceParseState {
         times = new EntryTimeInheritance(progress.entryNanos());
         totals = new IngestCounts(
                 progress.lines(), progress.entries(), progress.bytes(), progress.problems(), progress.formats());
-        parsers.putAll(progress.parsers());
+        Map<String, String> outputs = Objects.requireNonNullElse(progress.parserOutputs(), Map.of());
+        progress.parsers()
+                .forEach((key, state) -> parsers.put(key, new SavedParser(state, outputs.getOrDefault(key, ""))));
+        columnDirectives.putAll(Objects.requireNonNullElse(progress.columnDirectives(), Map.of()));
         firstMillis = progress.firstMillis();
         lastMillis = progress.lastMillis();
         position = progress.position();
@@ -65,14 +84,14 @@ final class LogSourceParseState {
             ObjLongConsumer<IngestProblem> problems) {
         if (!current.equals(formats)) {
             formats = current;
-            parsers.replaceAll((_, value) -> value instanceof LogStreamParser parser ? parser.save() : value);
+            parsers.replaceAll((_, value) -> SavedParser.of(value));
         }
         String key = Integer.toHexString(lines.getFirst().stream().hashCode());
         // A parser that throws is not used again.
         LogStreamParser parser = switch (parsers.remove(key)) {
             case LogStreamParser cached -> cached;
-            case null -> new LogStreamParser("", formats.compiled());
-            case Object saved -> new LogStreamParser(saved.toString(), formats.compiled());
+            case null -> restore(key, new SavedParser("", ""));
+            case Object saved -> restore(key, SavedParser.of(saved));
         };
         if (isUpload) {
             parser.continueFileAt(times.lastNanos());
@@ -91,7 +110,25 @@ final class LogSourceParseState {
         if (parsers.size() > STREAMS_MAX) {
             parsers.pollFirstEntry();
         }
+        rememberColumnDirective(key, parser.columnDirective());
         return entries;
+    }
+
+    private LogStreamParser restore(String key, SavedParser saved) {
+        LogStreamParser parser = new LogStreamParser(saved.state(), formats.compiled());
+        parser.restoreOutputs(saved.outputs());
+        parser.restoreColumnDirective(columnDirectives.getOrDefault(key, ""));
+        return parser;
+    }
+
+    private void rememberColumnDirective(String key, String directive) {
+        if (directive.isEmpty() || directive.equals(columnDirectives.putLast(key, directive))) {
+            return;
+        }
+        while (columnDirectives.size() > STREAMS_MAX
+                || columnDirectives.values().stream().mapToInt(String::length).sum() > STORED_CHARS_MAX) {
+            columnDirectives.pollFirstEntry();
+        }
     }
 
     /** Lets an uploaded entry without a timestamp inherit the previous one. Call in entry order. */
@@ -108,6 +145,7 @@ final class LogSourceParseState {
         ended = batch.last();
         if (ended) {
             clearParsers();
+            columnDirectives.clear();
         }
     }
 
@@ -134,20 +172,29 @@ final class LogSourceParseState {
     long streamBytes() {
         long bytes = formats.json().length();
         for (Object value : parsers.values()) {
-            bytes += STREAM_BYTES + (value instanceof LogStreamParser parser ? parser.estimateHeapBytes() : 0);
+            bytes += STREAM_BYTES
+                    + (value instanceof LogStreamParser parser
+                            ? parser.estimateHeapBytes()
+                            : SavedParser.of(value).outputs().length());
         }
         return bytes;
     }
 
     LogSourceProgress progress() {
-        Map<String, String> saved = new LinkedHashMap<>();
-        parsers.entrySet().stream()
-                .skip(Math.max(0, parsers.size() - STORED_STREAMS_MAX))
-                .forEach(entry -> saved.put(
-                        entry.getKey(),
-                        entry.getValue() instanceof LogStreamParser parser
-                                ? parser.save()
-                                : entry.getValue().toString()));
+        LinkedHashMap<String, String> saved = new LinkedHashMap<>();
+        Map<String, String> outputs = new LinkedHashMap<>();
+        int remainingChars = STORED_CHARS_MAX;
+        for (Map.Entry<String, Object> entry : parsers.reversed().entrySet()) {
+            if (saved.size() == STORED_STREAMS_MAX) {
+                break;
+            }
+            SavedParser parser = SavedParser.of(entry.getValue());
+            saved.putFirst(entry.getKey(), parser.state());
+            if (parser.outputs().length() <= remainingChars) {
+                outputs.put(entry.getKey(), parser.outputs());
+                remainingChars -= parser.outputs().length();
+            }
+        }
         return new LogSourceProgress(
                 id,
                 totals.lines,
@@ -162,6 +209,8 @@ final class LogSourceParseState {
                 saved,
                 totals.untimedEntries,
                 times.lastNanos(),
-                firstStreamId);
+                firstStreamId,
+                outputs,
+                new LinkedHashMap<>(columnDirectives));
     }
 }

@@ -49,7 +49,9 @@ public final class OfflineLogMiner {
         for (RawLogLine line = lines.next(); line != null; line = lines.next()) {
             batcher.add(line);
         }
-        sink.accept(mineBatch(fileId, source, batcher.takePending(), Map.of(IngestProblem.CUT, reader.cutLines())));
+        Map<IngestProblem, Long> problems =
+                Map.of(IngestProblem.CUT, reader.cutLines(), IngestProblem.INVALID_TEXT, reader.invalidLines());
+        sink.accept(mineBatch(fileId, source, batcher.takePending(), problems));
         source.reportFormatWarnings(warnings);
         return source.progress();
     }
