@@ -2,7 +2,7 @@ package io.synap.server.cluster.forwarding;
 
 import io.synap.protocol.HashSlots;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.MemberLink;
@@ -19,13 +19,13 @@ final class ReadFenceResponder implements MemberLink.Handler {
 
     // Confined to the loop.
     private final ShardAccessor shardAccessor;
-    private final WalSyncBarrier commitBarrier;
+    private final CommitBarrier commitBarrier;
 
     ReadFenceResponder(DataNode node, Executor loop) {
         this.node = node;
         this.loop = loop;
         this.shardAccessor = node.newAccessor();
-        this.commitBarrier = new WalSyncBarrier(node, loop);
+        this.commitBarrier = new CommitBarrier(node, loop);
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.durability.ReplicaAckBarrier;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.IdempotencySequencer;
@@ -52,7 +52,7 @@ public final class CommandExecutor {
     private final AccessControl accessControl;
     private final EventExecutor timers;
     private final ShardAccessor access;
-    private final WalSyncBarrier syncBarrier;
+    private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final ReplyScheduler replyScheduler;
     private final CommandRegistry registry;
@@ -78,9 +78,9 @@ public final class CommandExecutor {
         this.timers = timers;
         access = node.newAccessor();
         access.bindToEventLoop(loop);
-        syncBarrier = new WalSyncBarrier(node, loop);
+        commitBarrier = new CommitBarrier(node, loop);
         replicaAckBarrier = new ReplicaAckBarrier(node, loop);
-        replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, syncBarrier, replicaAckBarrier);
+        replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, commitBarrier, replicaAckBarrier);
         registry = new CommandRegistry(metrics);
         tracer = metrics.tracer();
         directRoutes = new DirectRouteResolver(node, accessControl);
@@ -289,8 +289,8 @@ public final class CommandExecutor {
         return access;
     }
 
-    public WalSyncBarrier syncBarrier() {
-        return syncBarrier;
+    public CommitBarrier commitBarrier() {
+        return commitBarrier;
     }
 
     public ReplyScheduler replyScheduler() {

@@ -13,7 +13,7 @@ final class ReplicaAckWait {
     private final PendingReply reply;
     private final DurabilityRequirement required;
     private final long writePosition;
-    private final long syncPosition;
+    private final long awaitedPosition;
     private final long timeoutMillis;
     private ReplicaAckBarrier.@Nullable Waiter waiter;
     private @Nullable Future<?> timer;
@@ -21,20 +21,20 @@ final class ReplicaAckWait {
 
     /**
      * @param writePosition the log position that replicas must have
-     * @param syncPosition the log position that must be synced here before the reply is sent; 0 for none
+     * @param awaitedPosition the log position that must be synced here before the reply is sent; 0 for none
      * @param waitMillisMax limits the client's timeout
      */
     ReplicaAckWait(
             ReplicaAckBarrier ackBarrier,
             PendingReply reply,
             long writePosition,
-            long syncPosition,
+            long awaitedPosition,
             long waitMillisMax) {
         this.ackBarrier = ackBarrier;
         this.reply = reply;
         this.required = reply.durability();
         this.writePosition = writePosition;
-        this.syncPosition = syncPosition;
+        this.awaitedPosition = awaitedPosition;
         this.timeoutMillis = Math.min(required.timeoutMillis(), waitMillisMax);
     }
 
@@ -69,7 +69,7 @@ final class ReplicaAckWait {
                             + timeoutMillis + " ms");
         }
         reply.addReplicaAcks(acks);
-        reply.send(syncPosition);
+        reply.send(awaitedPosition);
     }
 
     private void onDisconnect() {

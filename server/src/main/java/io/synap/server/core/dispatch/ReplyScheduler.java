@@ -6,7 +6,7 @@ import io.synap.extension.command.RetryAfterException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.durability.ReplicaAckBarrier;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -68,7 +68,7 @@ public final class ReplyScheduler {
     private final DataNode node;
     private final ShardAccessor access;
     private final CommandLimits limits;
-    private final WalSyncBarrier syncBarrier;
+    private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final WalBackpressureQueue logCapacityQueue;
     final RequestRouter router;
@@ -85,14 +85,14 @@ public final class ReplyScheduler {
             DataNode node,
             ShardAccessor access,
             CommandLimits limits,
-            WalSyncBarrier syncBarrier,
+            CommitBarrier commitBarrier,
             ReplicaAckBarrier replicaAckBarrier) {
         this.timers = timers;
         this.loop = loop;
         this.node = node;
         this.access = access;
         this.limits = limits;
-        this.syncBarrier = syncBarrier;
+        this.commitBarrier = commitBarrier;
         this.replicaAckBarrier = replicaAckBarrier;
         this.router = new RequestRouter(node, access, this);
         this.logCapacityQueue = new WalBackpressureQueue(access, loop, limits);
@@ -502,7 +502,7 @@ public final class ReplyScheduler {
         RequestSpan span = reply.span();
         if (span != null && !node.hasReached(position)) {
             span.beginSyncWait();
-            syncBarrier.await(position, span::endSyncWait);
+            commitBarrier.await(position, span::endSyncWait);
         }
         if (reply.needsReplicaAcks()) {
             new ReplicaAckWait(replicaAckBarrier, reply, access.lastWritePosition(), position, limits.waitMillisMax())

@@ -713,18 +713,18 @@ public final class ShardAccessor {
         if (--transaction.depth > 0) {
             return;
         }
-        long syncPosition;
+        long awaitedPosition;
         try {
             if (log != null && transaction.writtenShards != 0) {
                 long position = log.append(transaction.record);
                 spaceGuard.recordAppend(transaction.record.bytes());
                 walPositions.recordWrites(transaction.writtenShards, position);
             }
-            syncPosition = walPositions.requiredPositionOfAll(transaction.locks.held());
+            awaitedPosition = walPositions.requiredPositionOfAll(transaction.locks.held());
             if (!onlyReadKeys || transaction.writtenShards != 0) {
-                walPositions.observePosition(syncPosition);
+                walPositions.observePosition(awaitedPosition);
             }
-            notifications.enqueueBuffered(syncPosition);
+            notifications.enqueueBuffered(awaitedPosition);
         } catch (Throwable e) {
             throw node.failStop(e);
         } finally {
@@ -733,7 +733,7 @@ public final class ShardAccessor {
         List<LongConsumer> actions = transaction.afterCommitActions;
         if (!actions.isEmpty()) {
             transaction.afterCommitActions = new ArrayList<>();
-            actions.forEach(action -> action.accept(syncPosition));
+            actions.forEach(action -> action.accept(awaitedPosition));
         }
     }
 

@@ -34,7 +34,7 @@ final class RespKeysCommand {
     private long elapsedNanos;
     private long cursor;
     /** The log position that must be synced before the reply. */
-    private long requiredSyncPosition;
+    private long requiredPosition;
 
     private RespKeysCommand(RespCommandContext call) {
         this.loop = call.loop();
@@ -81,8 +81,8 @@ final class RespKeysCommand {
         } catch (SynapException e) {
             // A long script holds a shard, so retry this slice later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                requiredSyncPosition =
-                        Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+                requiredPosition =
+                        Math.max(requiredPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runSlice);
                 return;
             }
@@ -101,7 +101,7 @@ final class RespKeysCommand {
             return;
         }
         loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
-        Objects.requireNonNull(suspension).complete(requiredSyncPosition, this::write);
+        Objects.requireNonNull(suspension).complete(requiredPosition, this::write);
     }
 
     private void write(RespReplyEncoder reply) {
@@ -118,6 +118,6 @@ final class RespKeysCommand {
             cursor = accessor.keys().scan(cursor, STEP_KEYS, collector, collector::room);
             steps++;
         } while (cursor != 0 && (steps % STEPS_PER_CLOCK_CHECK != 0 || System.nanoTime() - deadlineNanos < 0));
-        requiredSyncPosition = Math.max(requiredSyncPosition, accessor.takeAwaitedPosition());
+        requiredPosition = Math.max(requiredPosition, accessor.takeAwaitedPosition());
     }
 }

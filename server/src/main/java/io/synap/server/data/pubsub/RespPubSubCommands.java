@@ -241,7 +241,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         }
         LongConsumer deferUntilSynced = position -> {
             deferredMessages++;
-            loop.whenSynced(position, () -> {
+            loop.whenCommitted(position, () -> {
                 deferredMessages--;
                 heapBudget.release(bytes);
                 message.send().run();

@@ -203,8 +203,8 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         }
 
         @Override
-        public void flush(long syncPosition) {
-            sink.flush(syncPosition);
+        public void flush(long awaitedPosition) {
+            sink.flush(awaitedPosition);
         }
 
         @Override

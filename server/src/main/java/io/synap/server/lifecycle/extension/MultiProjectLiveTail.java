@@ -129,8 +129,8 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
         }
 
         @Override
-        public void flush(long syncPosition) {
-            sink.flush(syncPosition);
+        public void flush(long awaitedPosition) {
+            sink.flush(awaitedPosition);
         }
 
         @Override

@@ -307,7 +307,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
             onLogSynced();
         } else {
             loop().trackPending(this);
-            loop().commands().syncBarrier().await(position, this::onLogSynced);
+            loop().commands().commitBarrier().await(position, this::onLogSynced);
         }
     }
 

@@ -109,7 +109,7 @@ final class EmbeddedConnection implements SubscriberConnection {
         List<PendingEvent> batch = pending;
         if (!batch.isEmpty()) {
             pending = new ArrayList<>();
-            loop.commands().syncBarrier().await(position, () -> deliver(batch));
+            loop.commands().commitBarrier().await(position, () -> deliver(batch));
         }
     }
 

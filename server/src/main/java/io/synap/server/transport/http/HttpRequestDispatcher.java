@@ -517,7 +517,7 @@ final class HttpRequestDispatcher {
             return;
         }
         Runnable releaseBudget = responseWriter.detachResponse(exchange);
-        commands.syncBarrier().await(position, () -> {
+        commands.commitBarrier().await(position, () -> {
             releaseBudget.run();
             sendImmediately(exchange);
         });

@@ -275,7 +275,7 @@ final class InProcessRespCall implements RespCaller {
      * out, so that it must reply. It runs as a separate task, because another command may be using the reply encoder.
      */
     @Override
-    public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
+    public boolean tryReply(SuspendedCommand command, long awaitedPosition, BlockingCommand.Attempt attempt) {
         loop.eventLoop()
                 .execute(() -> runStepRetryingIfBusy(() -> {
                     RespReplyEncoder reply = beginReply();

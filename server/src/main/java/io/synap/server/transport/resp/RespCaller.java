@@ -24,10 +24,10 @@ public interface RespCaller {
     /**
      * Runs an attempt to reply to the suspended command.
      *
-     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
+     * @param awaitedPosition the log position that must be synced before the reply is sent; 0 for none
      * @return whether the command has stopped waiting
      */
-    boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt);
+    boolean tryReply(SuspendedCommand command, long awaitedPosition, BlockingCommand.Attempt attempt);
 
     /** Returns whether the client no longer waits for the reply. */
     boolean isClosing();

@@ -58,7 +58,7 @@ final class RespCommandDispatcher {
      * The write-ahead log position that must be synced before the last command's reply is sent, accumulated over its
      * earlier time slices.
      */
-    private long syncPosition;
+    private long awaitedPosition;
 
     RespCommandDispatcher(RespEventLoop loop, RespCommandTable commands, RespCommandContext call) {
         this.commands = commands;
@@ -450,7 +450,7 @@ final class RespCommandDispatcher {
     private void releaseSliceState(RespConnection connection) {
         SlicedCommandProgress ended = call.takeProgress();
         if (ended != null) {
-            syncPosition = Math.max(syncPosition, ended.syncPosition());
+            awaitedPosition = Math.max(awaitedPosition, ended.awaitedPosition());
             slowTimer.addEarlierNanos(ended.elapsedNanos());
             connection.input().endProgress(ended);
         }
@@ -465,9 +465,9 @@ final class RespCommandDispatcher {
     }
 
     /** The log position that must be synced before the replies since the last call are sent; 0 for none. */
-    long takeSyncPosition() {
-        long position = Math.max(syncPosition, access.takeAwaitedPosition());
-        syncPosition = 0;
+    long takeAwaitedPosition() {
+        long position = Math.max(awaitedPosition, access.takeAwaitedPosition());
+        awaitedPosition = 0;
         return position;
     }
 }

@@ -337,17 +337,17 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     /**
      * Attempts the reply of a suspended command. Returns true if the command has replied or no longer waits.
      *
-     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
+     * @param awaitedPosition the log position that must be synced before the reply is sent; 0 for none
      */
     @Override
-    public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
+    public boolean tryReply(SuspendedCommand command, long awaitedPosition, BlockingCommand.Attempt attempt) {
         if (isClosing() || blockReasons.suspension() != command) {
             return true;
         }
         boolean done;
         try {
             beginBatch();
-            done = loop.tryReplyToSuspended(this, command, syncPosition, attempt);
+            done = loop.tryReplyToSuspended(this, command, awaitedPosition, attempt);
         } catch (ShardBusyException e) {
             // The shard is only temporarily busy. The caller retries the attempt, so the connection must not fail.
             throw e;
@@ -366,13 +366,13 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     // Output
 
     /** Sends a reply after all earlier output, once this log position is synced. */
-    void sendReplyWhenSynced(RespReplyEncoder reply, long syncPosition) {
+    void sendReplyWhenCommitted(RespReplyEncoder reply, long awaitedPosition) {
         // False means that no output was held back, so there is nothing to wait for.
-        if (!output.deliver(reply, syncPosition)) {
+        if (!output.deliver(reply, awaitedPosition)) {
             return;
         }
-        if (syncPosition != 0) {
-            loop.whenSynced(syncPosition, this::resume);
+        if (awaitedPosition != 0) {
+            loop.whenCommitted(awaitedPosition, this::resume);
         }
         drainHeldOutput();
     }

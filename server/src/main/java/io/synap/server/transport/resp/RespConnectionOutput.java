@@ -64,8 +64,8 @@ final class RespConnectionOutput {
      * Takes the content of a reply. Returns false if it was written. If true, it is held after earlier output until the
      * log position is synced, and {@link #drain} may write it.
      */
-    boolean deliver(RespReplyEncoder reply, long syncPosition) {
-        if (held == null && syncPosition == 0 && pauseCount == 0) {
+    boolean deliver(RespReplyEncoder reply, long awaitedPosition) {
+        if (held == null && awaitedPosition == 0 && pauseCount == 0) {
             ByteBuf buffer = reply.takeSingleSegment();
             if (buffer != null) {
                 write(buffer);
@@ -79,7 +79,7 @@ final class RespConnectionOutput {
         if (parts.isEmpty()) {
             return false;
         }
-        hold(parts, syncPosition);
+        hold(parts, awaitedPosition);
         return true;
     }
 

@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
 import io.synap.server.core.durability.ReplicaAckBarrier;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -54,7 +54,7 @@ public final class RespEventLoop {
     /** Applies the current client's database and permissions to {@link #access} while its commands run. */
     private final RespClientScope scope;
 
-    private final WalSyncBarrier syncBarrier;
+    private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final RespCommandMetrics metrics;
     private final RespCommandCounters counters = new RespCommandCounters();
@@ -83,7 +83,7 @@ public final class RespEventLoop {
     /** The log position of the last system record when the latest batch began. */
     private long systemRecordPositionBeforeBatch;
     /** The log position on which the replies of the last batch depend; 0 for none. */
-    private long batchSyncPosition;
+    private long batchAwaitedPosition;
 
     private boolean executing;
 
@@ -101,7 +101,7 @@ public final class RespEventLoop {
         this.leaderForwarder = leaderForwarder;
         this.access = access;
         this.scope = new RespClientScope(access);
-        this.syncBarrier = new WalSyncBarrier(shared.node(), eventLoop);
+        this.commitBarrier = new CommitBarrier(shared.node(), eventLoop);
         this.replicaAckBarrier = new ReplicaAckBarrier(shared.node(), eventLoop);
         this.tracer = metrics.tracer();
         this.pauseGate = new ClientPauseGate(shared, access, eventLoop);
@@ -254,8 +254,8 @@ public final class RespEventLoop {
     }
 
     /** Runs an action on this event loop once the log position is synced. */
-    public void whenSynced(long position, Runnable action) {
-        syncBarrier.await(position, action);
+    public void whenCommitted(long position, Runnable action) {
+        commitBarrier.await(position, action);
     }
 
     /** Returns the barrier that waits for replicas to acknowledge writes. */
@@ -380,9 +380,9 @@ public final class RespEventLoop {
         } else if (batchCommandCount > 1) {
             span.markBatch(batchCommandCount);
         }
-        if (batchSyncPosition > node().committedPosition()) {
+        if (batchAwaitedPosition > node().committedPosition()) {
             span.beginSyncWait();
-            syncBarrier.await(batchSyncPosition, span::endSyncWait);
+            commitBarrier.await(batchAwaitedPosition, span::endSyncWait);
         }
         span.end();
     }
@@ -391,19 +391,19 @@ public final class RespEventLoop {
     private void deliverReplies(RespConnection connection) {
         attributeLastWriteTo(connection);
         access.endBatch();
-        long syncPosition = dispatcher.takeSyncPosition();
-        batchSyncPosition = syncPosition;
-        connection.sendReplyWhenSynced(reply, syncPosition);
-        connection.input().requireSync(syncPosition);
+        long awaitedPosition = dispatcher.takeAwaitedPosition();
+        batchAwaitedPosition = awaitedPosition;
+        connection.sendReplyWhenCommitted(reply, awaitedPosition);
+        connection.input().requireSync(awaitedPosition);
     }
 
     /**
      * Runs an attempt to reply to a suspended command, and ends the suspension if it replies.
      *
-     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
+     * @param awaitedPosition the log position that must be synced before the reply is sent; 0 for none
      */
     boolean tryReplyToSuspended(
-            RespConnection connection, SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
+            RespConnection connection, SuspendedCommand command, long awaitedPosition, BlockingCommand.Attempt attempt) {
         lastRecordedWritePosition = access.lastWritePosition();
         access.refreshClockAndBudget();
         reply.beginBatch(connection.client().isResp3(), settings.outputBytesMax());
@@ -426,7 +426,7 @@ public final class RespEventLoop {
             }
             attributeLastWriteTo(connection);
             access.endBatch();
-            long position = Math.max(syncPosition, access.takeAwaitedPosition());
+            long position = Math.max(awaitedPosition, access.takeAwaitedPosition());
             if (!replied) {
                 reply.discard();
                 return false;
@@ -438,7 +438,7 @@ public final class RespEventLoop {
             connection.client().markActive(batchTimeMillis());
             connection.blockReasons().endSuspension();
             dispatcher.applyReplyModeAndAppendPushes(connection);
-            connection.sendReplyWhenSynced(reply, position);
+            connection.sendReplyWhenCommitted(reply, position);
         } catch (Throwable e) {
             reply.discard();
             throw e;
@@ -464,7 +464,7 @@ public final class RespEventLoop {
         }
         reply.discard();
         access.endBatch();
-        var _ = dispatcher.takeSyncPosition();
+        var _ = dispatcher.takeAwaitedPosition();
     }
 
     /** Executes one request and returns the address after it; 0 if it is incomplete or must wait. */

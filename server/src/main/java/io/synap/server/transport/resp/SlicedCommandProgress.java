@@ -27,7 +27,7 @@ public final class SlicedCommandProgress {
     private int steps;
     private long sliceStartNanos;
     private long elapsedNanos;
-    private long syncPosition;
+    private long awaitedPosition;
 
     /** The next argument to process. */
     public int nextArgument() {
@@ -122,11 +122,11 @@ public final class SlicedCommandProgress {
 
     /** Makes the reply wait until this log position is synced. */
     void requireSync(long position) {
-        syncPosition = Math.max(syncPosition, position);
+        awaitedPosition = Math.max(awaitedPosition, position);
     }
 
-    long syncPosition() {
-        return syncPosition;
+    long awaitedPosition() {
+        return awaitedPosition;
     }
 
     /**

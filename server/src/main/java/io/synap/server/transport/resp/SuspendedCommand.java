@@ -63,16 +63,16 @@ public final class SuspendedCommand {
      * Completes the command. The reply is sent once the log position is synced, or at once for position 0. If a batch
      * is being executed, the reply is written after it.
      */
-    public void complete(long syncPosition, Consumer<RespReplyEncoder> replyWriter) {
+    public void complete(long awaitedPosition, Consumer<RespReplyEncoder> replyWriter) {
         if (caller.loop().isExecuting()) {
-            eventLoop.execute(() -> writeReply(syncPosition, replyWriter));
+            eventLoop.execute(() -> writeReply(awaitedPosition, replyWriter));
         } else {
-            writeReply(syncPosition, replyWriter);
+            writeReply(awaitedPosition, replyWriter);
         }
     }
 
-    private void writeReply(long syncPosition, Consumer<RespReplyEncoder> replyWriter) {
-        var _ = caller.tryReply(this, syncPosition, (reply, last) -> {
+    private void writeReply(long awaitedPosition, Consumer<RespReplyEncoder> replyWriter) {
+        var _ = caller.tryReply(this, awaitedPosition, (reply, last) -> {
             replyWriter.accept(reply);
             return true;
         });

@@ -82,7 +82,7 @@ final class TrackingInvalidationQueue {
             reply.disableLimit();
             try {
                 write(reply);
-                connection.sendReplyWhenSynced(reply, 0);
+                connection.sendReplyWhenCommitted(reply, 0);
                 connection.flush();
                 connection.buffers().checkLimitsAfterPush();
             } catch (BufferLimitException e) {

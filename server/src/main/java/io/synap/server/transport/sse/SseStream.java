@@ -58,7 +58,7 @@ final class SseStream implements SubscriptionSink {
     private long heldBytes;
 
     /** The log position that must be synced before {@link #batch} is sent; 0 for none. */
-    private long batchSyncPosition;
+    private long batchAwaitedPosition;
 
     private boolean flushScheduled;
 
@@ -217,11 +217,11 @@ final class SseStream implements SubscriptionSink {
     }
 
     @Override
-    public void flush(long syncPosition) {
+    public void flush(long awaitedPosition) {
         if (batch == null || closed) {
             return;
         }
-        batchSyncPosition = Math.max(batchSyncPosition, syncPosition);
+        batchAwaitedPosition = Math.max(batchAwaitedPosition, awaitedPosition);
         updateBudget();
         // Waiting for the turn must not use up the capacity of a client that reads.
         if (usedBytes() >= SseLimits.LOW_MEMORY_BYTES_MAX || streams.budget().isOverHalfFull()) {
@@ -236,24 +236,24 @@ final class SseStream implements SubscriptionSink {
     }
 
     private void flushNow() {
-        long syncPosition = batchSyncPosition;
-        batchSyncPosition = 0;
+        long awaitedPosition = batchAwaitedPosition;
+        batchAwaitedPosition = 0;
         Buffer bytes = batch;
         if (bytes == null || closed) {
             return;
         }
         batch = null;
-        if (syncPosition == 0 && batchesAwaitingSync.isEmpty()) {
+        if (awaitedPosition == 0 && batchesAwaitingSync.isEmpty()) {
             write(bytes);
             return;
         }
         heldBytes += bytes.length();
-        if (syncPosition == 0) {
+        if (awaitedPosition == 0) {
             // These events need no sync, but must not overtake the held ones.
             batchesAwaitingSync.getLast().appendBuffer(bytes);
         } else {
             batchesAwaitingSync.add(bytes);
-            streams.syncBarrier().await(syncPosition, () -> streams.scheduleWrite(this::sendOldestHeld));
+            streams.commitBarrier().await(awaitedPosition, () -> streams.scheduleWrite(this::sendOldestHeld));
         }
         updateBudget();
     }

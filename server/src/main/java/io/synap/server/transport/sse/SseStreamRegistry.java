@@ -3,7 +3,7 @@ package io.synap.server.transport.sse;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -20,7 +20,7 @@ final class SseStreamRegistry {
     private final DataNode node;
     private final EventExecutor loop;
     private final ShardAccessor access;
-    private final WalSyncBarrier syncBarrier;
+    private final CommitBarrier commitBarrier;
     private final SseLimits limits;
     private final ConnectionBufferBudget budget;
     private final SseStreamMetrics metrics;
@@ -34,7 +34,7 @@ final class SseStreamRegistry {
         this.node = node;
         this.loop = loop;
         this.access = commands.access();
-        this.syncBarrier = commands.syncBarrier();
+        this.commitBarrier = commands.commitBarrier();
         this.limits = limits;
         this.budget = new ConnectionBufferBudget(limits.loopBytesMax());
         this.metrics = metrics;
@@ -51,8 +51,8 @@ final class SseStreamRegistry {
         return loop;
     }
 
-    WalSyncBarrier syncBarrier() {
-        return syncBarrier;
+    CommitBarrier commitBarrier() {
+        return commitBarrier;
     }
 
     SseLimits limits() {

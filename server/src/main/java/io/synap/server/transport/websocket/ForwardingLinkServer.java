@@ -215,7 +215,7 @@ final class ForwardingLinkServer {
     private void send(byte[] header) {
         if (!connection.isClosing()) {
             connection.output().writeRaw(/* isBinary= */ false, header);
-            connection.flushWhenSynced(0);
+            connection.flushWhenCommitted(0);
         }
     }
 }

@@ -549,7 +549,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                     .completeWithoutReply(this, failure == null || isCancelled() ? null : new PublishedError(failure));
             if (link != null && forwardingHeader != null) {
                 link.send(isCancelled() ? ReplyHeader.CANCELLED : ReplyHeader.DONE, forwardingHeader.number());
-                connection.flushWhenSynced(position);
+                connection.flushWhenCommitted(position);
             }
             return;
         }

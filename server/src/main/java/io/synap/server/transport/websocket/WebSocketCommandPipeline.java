@@ -541,9 +541,9 @@ final class WebSocketCommandPipeline {
      * Completes a call and sends its reply.
      *
      * @param chunkedReply null unless the reply is sent in chunks
-     * @param syncPosition the log position that must be synced first; 0 for none
+     * @param awaitedPosition the log position that must be synced first; 0 for none
      */
-    void sendReply(WebSocketCall call, SubprotocolCodec.@Nullable ChunkedReply chunkedReply, long syncPosition) {
+    void sendReply(WebSocketCall call, SubprotocolCodec.@Nullable ChunkedReply chunkedReply, long awaitedPosition) {
         complete(call);
         if (connection.isClosing()) {
             if (chunkedReply != null) {
@@ -559,7 +559,7 @@ final class WebSocketCommandPipeline {
         } else {
             connection.output().queueLargeReply(chunkedReply);
         }
-        connection.flushWhenSynced(syncPosition);
+        connection.flushWhenCommitted(awaitedPosition);
     }
 
     /** Completes a command that has no reply. An error is sent as an event. */

@@ -298,7 +298,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
         pathSink = sink;
         output.writeEvent(codec.eventHead(null), connected);
-        flushWhenSynced(position);
+        flushWhenCommitted(position);
     }
 
     /**
@@ -311,7 +311,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     /** Sends the output once the log is synced up to this position. */
-    void flushWhenSynced(long position) {
+    void flushWhenCommitted(long position) {
         output.requireSync(position);
         if (!inIteration) {
             scheduleIteration();

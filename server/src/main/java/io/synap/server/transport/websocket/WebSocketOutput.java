@@ -94,7 +94,7 @@ final class WebSocketOutput {
     private int queuedLargeReplies;
 
     private long writtenBytes;
-    private long syncPosition;
+    private long awaitedPosition;
     private boolean unflushed;
     /** Whether the current message is written to the shared staging buffer, to be compressed from there. */
     private boolean staged;
@@ -344,13 +344,13 @@ final class WebSocketOutput {
 
     /** Holds the output of this iteration until the log is synced up to this position. */
     void requireSync(long position) {
-        syncPosition = AwaitedPositions.both(syncPosition, position);
+        awaitedPosition = AwaitedPositions.both(awaitedPosition, position);
     }
 
     /** Ends an iteration: sends its output at once, or when the log is synced. */
     void endIteration() {
-        long position = syncPosition;
-        syncPosition = 0;
+        long position = awaitedPosition;
+        awaitedPosition = 0;
         ByteBuf buffer = batch;
         if (buffer != null) {
             ByteBuf frames = takeBatch(buffer);
@@ -361,14 +361,14 @@ final class WebSocketOutput {
             }
         }
         if (parts != null) {
-            assignSyncPosition(position);
+            assignAwaitedPosition(position);
             sendSyncedParts();
         }
         flush();
     }
 
     /** Assigns the log position to this iteration's parts, and schedules an iteration for when it is synced. */
-    private void assignSyncPosition(long position) {
+    private void assignAwaitedPosition(long position) {
         ArrayDeque<Part> queue = parts;
         if (queue == null) {
             return;
@@ -383,7 +383,7 @@ final class WebSocketOutput {
             assigned = true;
         }
         if (assigned && !endpoint.hasReached(position)) {
-            endpoint.commands().syncBarrier().await(position, scheduleIteration);
+            endpoint.commands().commitBarrier().await(position, scheduleIteration);
         }
     }
 

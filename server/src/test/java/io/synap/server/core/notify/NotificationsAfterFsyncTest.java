@@ -7,7 +7,7 @@ import io.synap.replication.PersistenceOptions;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.transport.resp.BlockingFileStore;
 import io.synap.server.transport.resp.KeyspaceNotificationCollector;
@@ -134,7 +134,7 @@ class NotificationsAfterFsyncTest {
     void writesStillSucceedAfterAnEventLoopShutsDownWhileWaitingForFsync() throws IOException {
         try (RespTestServer server = start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
-            WalSyncBarrier barrier = new WalSyncBarrier(server.node(), _ -> {
+            CommitBarrier barrier = new CommitBarrier(server.node(), _ -> {
                 throw new RejectedExecutionException("terminated");
             });
             barrier.await(Long.MAX_VALUE, () -> {});

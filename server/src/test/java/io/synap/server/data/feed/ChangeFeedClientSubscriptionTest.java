@@ -88,8 +88,8 @@ final class ChangeFeedClientSubscriptionTest {
         }
 
         @Override
-        public void flush(long syncPosition) {
-            assertThat(syncPosition).isZero();
+        public void flush(long awaitedPosition) {
+            assertThat(awaitedPosition).isZero();
         }
 
         @Override

@@ -115,7 +115,7 @@ class PubSubRelayTest {
         }
 
         @Override
-        public void flush(long syncPosition) {
+        public void flush(long awaitedPosition) {
             // It has no buffer.
         }
 

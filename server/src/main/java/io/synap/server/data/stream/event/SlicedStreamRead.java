@@ -98,7 +98,7 @@ final class SlicedStreamRead {
     private long estimatedBytes;
 
     /** The log position that must be synced before the reply is sent. */
-    private long requiredSyncPosition;
+    private long requiredPosition;
 
     SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean withRoomNames) {
         this(
@@ -213,13 +213,13 @@ final class SlicedStreamRead {
             loop.access().refreshClockAndBudget();
             loop.commandContext().reply().beginSlice();
             continuation = readSlices(startNanos);
-            requiredSyncPosition = Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+            requiredPosition = Math.max(requiredPosition, loop.access().takeAwaitedPosition());
             connection.setPartialReplyBytes(roomIndex == roomReads.size() ? 0 : encodedReplyBytes());
         } catch (SynapException e) {
             // The shard is temporarily unavailable. Retry later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                requiredSyncPosition =
-                        Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+                requiredPosition =
+                        Math.max(requiredPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runIteration);
                 return;
             }
@@ -302,7 +302,7 @@ final class SlicedStreamRead {
         loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
         SuspendedCommand suspended = suspension;
         if (suspended != null) {
-            suspended.complete(requiredSyncPosition, this::writeReply);
+            suspended.complete(requiredPosition, this::writeReply);
         }
     }
 

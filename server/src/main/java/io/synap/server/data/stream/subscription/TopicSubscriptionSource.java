@@ -264,9 +264,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         }
 
         @Override
-        public void flush(long syncPosition) {
+        public void flush(long awaitedPosition) {
             if (!ended) {
-                sink.flush(syncPosition);
+                sink.flush(awaitedPosition);
             }
         }
 

@@ -120,7 +120,7 @@ final class RespWaitCommands {
                 suspension.onEnd(
                         ackBarrier().await(position, requiredReplicas, onDisk, () -> proceed(suspension))::cancel);
             } else if (!isLocalSyncSatisfied()) {
-                connection.loop().whenSynced(AwaitedPositions.synced(position), () -> proceed(suspension));
+                connection.loop().whenCommitted(AwaitedPositions.synced(position), () -> proceed(suspension));
             } else {
                 suspension.complete(0, this::writeReply);
             }

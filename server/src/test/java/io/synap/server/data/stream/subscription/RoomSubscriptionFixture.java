@@ -364,9 +364,9 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         }
 
         @Override
-        public void flush(long syncPosition) {
+        public void flush(long awaitedPosition) {
             if (!counting) {
-                flushes.add(syncPosition);
+                flushes.add(awaitedPosition);
             }
             onFlush.run();
         }

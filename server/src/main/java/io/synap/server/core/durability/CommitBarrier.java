@@ -15,7 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
  * next commit, which they usually need anyway. Actions that demand an fsync have their own queue, so that they delay no
  * others under a policy that commits earlier.
  */
-public final class WalSyncBarrier {
+public final class CommitBarrier {
     /** The loop reads its sockets after this many actions, so that the next fsync overlaps the remaining replies. */
     private static final int ACTIONS_PER_SLICE = 32;
 
@@ -26,7 +26,7 @@ public final class WalSyncBarrier {
     private final WaiterQueue commitWaiters = new WaiterQueue();
     private final WaiterQueue fsyncWaiters = new WaiterQueue();
 
-    public WalSyncBarrier(DataNode node, Executor eventLoop) {
+    public CommitBarrier(DataNode node, Executor eventLoop) {
         this.node = node;
         this.eventLoop = eventLoop;
         node.onCommitted(_ -> commitWaiters.wake());
