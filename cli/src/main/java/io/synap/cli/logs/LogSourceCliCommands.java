@@ -55,8 +55,7 @@ final class LogSourceCliCommands {
                                 "end"),
                         CliParameter.text(
                                 "--command NAME", "command", "Name of a command in the server setting logs.commands."),
-                        CliParameter.text(
-                                "--encoding NAME", "encoding", "Encoding of the log, such as windows-1252."),
+                        CliParameter.text("--encoding NAME", "encoding", "Encoding of the log, such as windows-1252."),
                         CliParameter.text("--url URL", "url", "Address to poll."),
                         CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
                         CliParameter.time(

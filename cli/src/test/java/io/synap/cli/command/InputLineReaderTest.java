@@ -54,8 +54,7 @@ class InputLineReaderTest {
         String text = "größe ☃\r\n\r\nȊ\u0a0a\r\n";
         assertThat(read(("\ufeff" + text).getBytes(Charset.forName(charset))))
                 .containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
-        assertThat(read(text.getBytes(Charset.forName(charset)), charset))
-                .containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
+        assertThat(read(text.getBytes(Charset.forName(charset)), charset)).containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
         assertThat(read("日本\n".getBytes(Charset.forName(charset)), charset)).containsExactly("1:日本");
     }
 

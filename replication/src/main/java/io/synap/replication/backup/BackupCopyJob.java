@@ -250,7 +250,9 @@ final class BackupCopyJob {
         Path to = targetHistory.path(fileId);
         // A hard link shares the damage of its original. Only a backup inside the data directory, which is yet to be
         // copied elsewhere, saves the disk space.
-        bytes += target.startsWith(source) && files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
+        bytes += target.startsWith(source) && files.link(from, to)
+                ? files.size(to)
+                : FileCopy.copy(files, from, to, Long.MAX_VALUE);
         fileCount++;
         try {
             var _ = targetHistory.verify(fileId);

@@ -155,8 +155,7 @@ final class ReplicationChannel implements Closeable {
                 putBytes(putBytes(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
                 putSequences(putSequences(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
-                yield putPorts(putBytes(frame, path), welcome.clientPorts())
-                        .putLong(welcome.offsetMillis());
+                yield putPorts(putBytes(frame, path), welcome.clientPorts()).putLong(welcome.offsetMillis());
             }
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
                 byte[] text = utf8(reason);

@@ -68,7 +68,11 @@ final class AnalyzeLogsCommand {
                     paths(run, FILES),
                     paths(run, BASELINE),
                     new OfflineAnalysis.Options(
-                            zone(run), InputEncoding.ofLog(run), formats(run), run.context().in(), progress));
+                            zone(run),
+                            InputEncoding.ofLog(run),
+                            formats(run),
+                            run.context().in(),
+                            progress));
         }
         if (html.isPresent()) {
             byte[] page = report.html().getBytes(StandardCharsets.UTF_8);

@@ -261,7 +261,8 @@ final class BackupCommand implements Callable<Integer> {
                     .forEach(System.err::println);
             int pathEnd = message.indexOf(name) + name.length();
             return new ServerBackup(
-                    Path.of(message.substring(0, pathEnd)), ShardGroupScope.isPartOfCluster(message.substring(pathEnd)));
+                    Path.of(message.substring(0, pathEnd)),
+                    ShardGroupScope.isPartOfCluster(message.substring(pathEnd)));
         });
     }
 

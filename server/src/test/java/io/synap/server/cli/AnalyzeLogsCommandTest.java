@@ -395,7 +395,9 @@ class AnalyzeLogsCommandTest {
     void logIsReadInItsEncodingAndInvalidTextNamesTheOption() {
         standardInput = failingWith("диск полон").getBytes(Charset.forName("windows-1251"));
 
-        assertThat(analyze("--encoding", "windows-1251").out).contains("диск полон").doesNotContain("--encoding");
+        assertThat(analyze("--encoding", "windows-1251").out)
+                .contains("диск полон")
+                .doesNotContain("--encoding");
         assertThat(analyze().out).contains("invalid text", "--encoding");
         standardInput = FAILING.getBytes(Charset.forName("UTF-16LE"));
         assertThat(analyze().err).contains("UTF-16 without a byte order mark");

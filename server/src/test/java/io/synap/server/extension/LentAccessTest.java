@@ -221,7 +221,8 @@ final class LentAccessTest {
     /** Analyses a room, after an analysis of the project's own records. Returns the id. */
     private static String analyseRoom(String project, String room) {
         ask(ADMIN, "POST projects", "{'id':'" + project + "'}").ok();
-        ask(ADMIN, "POST projects/" + project + "/files?wait=true", "ERROR no card").ok();
+        ask(ADMIN, "POST projects/" + project + "/files?wait=true", "ERROR no card")
+                .ok();
         ask(ADMIN, "POST projects/" + project + "/analyses", "{'wait':true}").ok();
         RoomHandle events = new RoomHandle(server.client(), room);
         events.getOrCreate(RoomSettings.unchanged());
@@ -305,7 +306,8 @@ final class LentAccessTest {
                         "{'id':'rule-" + word + "','type':'rate','threshold':0,'level':'error','interval_ms':1000,"
                                 + "'channels':['ops']}")
                 .ok();
-        ask(ADMIN, "POST projects/" + project + "/logs", "['ERROR dismissal " + word + "']").ok();
+        ask(ADMIN, "POST projects/" + project + "/logs", "['ERROR dismissal " + word + "']")
+                .ok();
         String events = "GET streams/" + project + "-alerts/events";
         Eventually.untilAskingRarely(() -> ask(ADMIN, events, "").text().contains("rule-" + word));
         return ask(ADMIN, events, "").text();

@@ -55,7 +55,9 @@ final class NotificationQueueRewriter {
         Function<Optional<String>, MessagePage> waiting =
                 cursor -> queues.messages(queue, NotificationDispatcher.MESSAGES_MAX, cursor);
         // All messages after the first changed one are replaced too, which keeps their order.
-        StorageCalls.pages(waiting.apply(Optional.empty()), page -> page.cursor().map(Optional::of).map(waiting))
+        StorageCalls.pages(
+                        waiting.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(waiting))
                 .flatMap(page -> page.messages().stream())
                 .sorted(Comparator.comparingLong(StoredMessage::messageId))
                 .flatMap(message -> copy(message).stream())
@@ -65,7 +67,9 @@ final class NotificationQueueRewriter {
 
         Function<Optional<String>, DeadLetterPage> dead = cursor ->
                 queues.deadLetters().list(queue, DeadLetterFilter.all(), NotificationDispatcher.MESSAGES_MAX, cursor);
-        StorageCalls.pages(dead.apply(Optional.empty()), page -> page.cursor().map(Optional::of).map(dead))
+        StorageCalls.pages(
+                        dead.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(dead))
                 .flatMap(page -> page.letters().stream())
                 .collect(Collectors.groupingBy(letter -> letter.lastError().orElse("it was not delivered")))
                 .forEach((error, letters) -> letters.stream()
@@ -80,9 +84,10 @@ final class NotificationQueueRewriter {
         return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(queue, message.messageId()))
                 .map(detail -> {
                     AlertNotification stored = SnakeCaseJson.read(detail.payload(), AlertNotification.class);
-                    AlertNotification changed = Instant.parse(stored.timestamp()).toEpochMilli() < sinceMillis
-                            ? stored
-                            : stored.withAlerts(AlertTransition::withoutDeletedText);
+                    AlertNotification changed =
+                            Instant.parse(stored.timestamp()).toEpochMilli() < sinceMillis
+                                    ? stored
+                                    : stored.withAlerts(AlertTransition::withoutDeletedText);
                     return new Copy(message, changed, !changed.equals(stored));
                 });
     }
@@ -110,8 +115,9 @@ final class NotificationQueueRewriter {
                 queues.receive(queue, ReceiveOptions.none().max(2 * copies.size()));
         List<Delivery<byte[]>> own =
                 received.stream().filter(each -> ids.contains(each.messageId())).toList();
-        List<Delivery<byte[]>> others =
-                received.stream().filter(each -> !ids.contains(each.messageId())).toList();
+        List<Delivery<byte[]>> others = received.stream()
+                .filter(each -> !ids.contains(each.messageId()))
+                .toList();
         if (!own.isEmpty()) {
             queues.rejectAll(own, error);
         }

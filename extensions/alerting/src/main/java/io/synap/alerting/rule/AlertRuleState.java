@@ -39,7 +39,6 @@ record AlertRuleState(
     /** A checkpoint can have 1 MB. */
     private static final int STATES_PER_WRITE = 8;
 
-
     /**
      * The rule status that the API reports. Immutable.
      *

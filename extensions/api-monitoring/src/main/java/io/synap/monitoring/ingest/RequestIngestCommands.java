@@ -99,7 +99,12 @@ public final class RequestIngestCommands {
             byte[] body = logIngest.readBody(request, heap).bytes();
             decoder.accept(body, batch);
             return batch.commit(
-                    events -> append(project, protocol, body, events), counters, project, protocol, backfill, captureSink);
+                    events -> append(project, protocol, body, events),
+                    counters,
+                    project,
+                    protocol,
+                    backfill,
+                    captureSink);
         }
     }
 
@@ -110,6 +115,7 @@ public final class RequestIngestCommands {
             return deduplication.appendOnce(project, Sha256.prefix(body), events);
         }
         return new RequestDeduplicationWindow.Outcome(
-                new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true), /* isStored= */ true);
+                new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true),
+                /* isStored= */ true);
     }
 }

@@ -106,7 +106,8 @@ final class AssistantEvidenceCollector {
         this.semanticSearch = semanticSearch;
         this.knowledge = knowledge;
         this.query = query;
-        context = AnalysisPromptContext.of(store, query.project(), query.selectedAnalysis(), /* mayReadRoom= */ _ -> true);
+        context = AnalysisPromptContext.of(
+                store, query.project(), query.selectedAnalysis(), /* mayReadRoom= */ _ -> true);
         classifier = PatternClassifier.of(store, query.project());
     }
 

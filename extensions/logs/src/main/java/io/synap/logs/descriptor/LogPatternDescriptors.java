@@ -47,8 +47,8 @@ public final class LogPatternDescriptors {
     public static final Field PATTERN_LIMIT =
             integer("limit", "The maximum number of patterns; 10 by default.").range(1, 200);
     private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
-    public static final Field RESET_COUNTS = flag(
-            "reset_counts", "Discards the counts of expired records, so that their patterns are regrouped too.");
+    public static final Field RESET_COUNTS =
+            flag("reset_counts", "Discards the counts of expired records, so that their patterns are regrouped too.");
     public static final Field IDS =
             array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
     public static final Field VARIABLE = integer(

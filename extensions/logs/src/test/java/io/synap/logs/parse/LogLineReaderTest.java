@@ -47,8 +47,8 @@ class LogLineReaderTest {
     @Test
     void longLineIsReturnedInPartsOfWholeCharacters() throws IOException {
         String line = "a" + "ü€😀".repeat(500_000);
-        LogLineReader reader = new LogLineReader(
-                new ByteArrayInputStream(("\uFEFF" + line + "\nnext\n").getBytes(UTF_8)));
+        LogLineReader reader =
+                new LogLineReader(new ByteArrayInputStream(("\uFEFF" + line + "\nnext\n").getBytes(UTF_8)));
         List<StringBuilder> lines = new ArrayList<>();
 
         for (String part = reader.next(); part != null; part = reader.next()) {
@@ -80,8 +80,7 @@ class LogLineReaderTest {
         byte[] line = "Größe €".getBytes(UTF_8);
 
         assertThat(lines(Arrays.copyOf(line, line.length - 1))).containsExactly("Größe \uFFFD");
-        assertThat(lines("für".getBytes(Charset.forName("windows-1252"))))
-                .containsExactly("f\uFFFDr");
+        assertThat(lines("für".getBytes(Charset.forName("windows-1252")))).containsExactly("f\uFFFDr");
     }
 
     @Test

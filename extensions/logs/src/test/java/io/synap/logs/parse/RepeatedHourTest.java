@@ -54,7 +54,8 @@ class RepeatedHourTest {
 
     @Test
     void timeWithAnOffsetStaysAsWritten() {
-        assertThat(utcTimes("2025-10-26TTIME:00+02:00 INFO paid", "02:50 02:10")).containsExactly("00:50", "00:10");
+        assertThat(utcTimes("2025-10-26TTIME:00+02:00 INFO paid", "02:50 02:10"))
+                .containsExactly("00:50", "00:10");
     }
 
     @Test

@@ -11,8 +11,8 @@ import io.synap.server.core.rpc.ShardGroupRpc.Idempotence;
 /** The RPC of the {@link ClockCorrectionStore}. Stateless. */
 final class ClockRpcs {
     /** Makes a leader step its group's clock to its wall clock. Returns the step in milliseconds. */
-    static final ShardGroupRpc<NoBody, Long> CORRECT = ShardGroupRpc.of(
-                    "correct clock", Effect.WRITE, Idempotence.IDEMPOTENT, NO_BODY, INT64);
+    static final ShardGroupRpc<NoBody, Long> CORRECT =
+            ShardGroupRpc.of("correct clock", Effect.WRITE, Idempotence.IDEMPOTENT, NO_BODY, INT64);
 
     private ClockRpcs() {}
 }

@@ -29,20 +29,20 @@ final class SettingsRpcs {
             RpcCodec.mapOf(STRING, fields(TimedValue.class, STRING, INT64));
 
     /** The request has the caller's values, and the response those of group 1. */
-    static final ShardGroupRpc<Map<String, TimedValue>, Map<String, TimedValue>> READ = ShardGroupRpc.of(
-                    "read settings", Effect.NONE, Idempotence.IDEMPOTENT, VALUES, VALUES);
+    static final ShardGroupRpc<Map<String, TimedValue>, Map<String, TimedValue>> READ =
+            ShardGroupRpc.of("read settings", Effect.NONE, Idempotence.IDEMPOTENT, VALUES, VALUES);
 
     /** Returns all committed values. */
     static final ShardGroupRpc<WriteSettingsRequest, Map<String, TimedValue>> WRITE = ShardGroupRpc.of(
-                    "write settings",
-                    Effect.WRITE,
-                    Idempotence.DEDUPLICATED,
-                    fields(WriteSettingsRequest.class, BOOLEAN, VALUES, RpcAttempt.CODEC),
-                    VALUES);
+            "write settings",
+            Effect.WRITE,
+            Idempotence.DEDUPLICATED,
+            fields(WriteSettingsRequest.class, BOOLEAN, VALUES, RpcAttempt.CODEC),
+            VALUES);
 
     /** Makes a group pull the settings from group 1. */
-    static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull settings", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
+    static final ShardGroupRpc<NoBody, NoBody> PULL =
+            ShardGroupRpc.of("pull settings", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private SettingsRpcs() {}
 }

@@ -174,11 +174,11 @@ public final class MigrationRpcs {
             .withoutErrorCode();
 
     public static final ShardGroupRpc<ShareTopicsRequest, NoBody> SHARE_TOPICS = ShardGroupRpc.of(
-                    "share topics",
-                    Effect.RESUMABLE_WRITE,
-                    Idempotence.DEDUPLICATED,
-                    fields(ShareTopicsRequest.class, BYTES.list(), INT32, RpcAttempt.CODEC.optional()),
-                    NO_BODY);
+            "share topics",
+            Effect.RESUMABLE_WRITE,
+            Idempotence.DEDUPLICATED,
+            fields(ShareTopicsRequest.class, BYTES.list(), INT32, RpcAttempt.CODEC.optional()),
+            NO_BODY);
 
     private MigrationRpcs() {}
 }

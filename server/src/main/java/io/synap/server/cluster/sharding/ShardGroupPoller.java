@@ -170,8 +170,7 @@ final class ShardGroupPoller {
     private void exchangeIncarnation(ShardLeaderClient client, ShardGroupStatus status)
             throws IOException, InterruptedException {
         long incarnation = incarnations.highestKnown();
-        if (incarnation > exchangedIncarnation
-                && status.topology().others().contains(groupTopology.ownGroup())) {
+        if (incarnation > exchangedIncarnation && status.topology().others().contains(groupTopology.ownGroup())) {
             incarnations.exchange(client, incarnation);
             exchangedIncarnation = incarnation;
         }

@@ -115,19 +115,19 @@ final class TopologyRpcs {
             .withoutErrorCode();
 
     static final ShardGroupRpc<NoBody, ShardSizeReport> SHARD_SIZES = ShardGroupRpc.of(
-                    "shard sizes",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    NO_BODY,
-                    fields(ShardSizeReport.class, SIZES, INT64, INT64, BOOLEAN, SIZES, INT64));
+            "shard sizes",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            NO_BODY,
+            fields(ShardSizeReport.class, SIZES, INT64, INT64, BOOLEAN, SIZES, INT64));
 
     /** See {@link IncarnationCoordinator}. */
     static final ShardGroupRpc<RecoveryRequest, RecoveryResponse> RECOVERY = ShardGroupRpc.of(
-                    "recovery",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(RecoveryRequest.class, INT32, INT64),
-                    fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS));
+            "recovery",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(RecoveryRequest.class, INT32, INT64),
+            fields(RecoveryResponse.class, INT64, OWNERSHIP_EPOCHS));
 
     /** Tells a leader to poll the group with this number. */
     static final ShardGroupRpc<Integer, NoBody> GROUP_CHANGED =

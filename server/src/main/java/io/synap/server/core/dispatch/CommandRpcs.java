@@ -37,16 +37,16 @@ public final class CommandRpcs {
                     .withPresenceFlag());
 
     /** Executes a read, or a write in an idempotency session. */
-    public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE = ShardGroupRpc.of(
-                    "execute command", Effect.WRITE, Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY);
+    public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE =
+            ShardGroupRpc.of("execute command", Effect.WRITE, Idempotence.DEDUPLICATED, COMMAND, BYTE_ARRAY);
 
     /** Executes any other write. */
-    public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE_ONCE = ShardGroupRpc.of(
-                    "execute command once", Effect.WRITE, Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY);
+    public static final ShardGroupRpc<RemoteCommand, byte[]> EXECUTE_ONCE =
+            ShardGroupRpc.of("execute command once", Effect.WRITE, Idempotence.AT_MOST_ONCE, COMMAND, BYTE_ARRAY);
 
     /** Precedes an RPC that is never retried, so that it is not sent on a pooled connection to a former leader. */
-    public static final ShardGroupRpc<NoBody, NoBody> PROBE = ShardGroupRpc.of(
-                    "probe leader", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
+    public static final ShardGroupRpc<NoBody, NoBody> PROBE =
+            ShardGroupRpc.of("probe leader", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private CommandRpcs() {}
 }

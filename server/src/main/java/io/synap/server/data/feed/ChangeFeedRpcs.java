@@ -112,23 +112,16 @@ final class ChangeFeedRpcs {
             POSITION);
 
     static final ShardGroupRpc<ReadRequest, ReadResponse> READ = ShardGroupRpc.of(
-                    "read changes",
-                    ShardGroupRpc.Effect.NONE,
-                    ShardGroupRpc.Idempotence.IDEMPOTENT,
-                    fields(
-                            ReadRequest.class,
-                            POSITION.list(),
-                            INT64,
-                            INT64.list(),
-                            FAMILY.list(),
-                            SHORT_STRING.list(),
-                            INT32),
-                    fields(
-                            ReadResponse.class,
-                            BOOLEAN.list(),
-                            fields(ShardLogState.class, PLACEMENT, INT64, INT64, INT64, INT64)
-                                    .list(),
-                            fields(Batch.class, INT64, CHANGE_SET.list(), POSITION, BOOLEAN)));
+            "read changes",
+            ShardGroupRpc.Effect.NONE,
+            ShardGroupRpc.Idempotence.IDEMPOTENT,
+            fields(ReadRequest.class, POSITION.list(), INT64, INT64.list(), FAMILY.list(), SHORT_STRING.list(), INT32),
+            fields(
+                    ReadResponse.class,
+                    BOOLEAN.list(),
+                    fields(ShardLogState.class, PLACEMENT, INT64, INT64, INT64, INT64)
+                            .list(),
+                    fields(Batch.class, INT64, CHANGE_SET.list(), POSITION, BOOLEAN)));
 
     private ChangeFeedRpcs() {}
 

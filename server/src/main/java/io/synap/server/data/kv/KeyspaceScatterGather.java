@@ -69,7 +69,8 @@ public final class KeyspaceScatterGather {
         rpcClient.registerShardHandler(KeyspaceRpcs.COUNT, (accessor, shards, _) -> {
             long count = countLocalKeys(accessor, shards);
             long deadlineMillis = rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX;
-            return new KeyCountResponse(count, new FlushDeadline(accessor.groups().ownGroup(), deadlineMillis));
+            return new KeyCountResponse(
+                    count, new FlushDeadline(accessor.groups().ownGroup(), deadlineMillis));
         });
         RpcAttempts flushAttempts = new RpcAttempts(rpcClient.node(), "flush");
         rpcClient.registerShardHandler(KeyspaceRpcs.FLUSH, (accessor, _, request) -> {

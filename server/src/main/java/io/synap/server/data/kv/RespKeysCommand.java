@@ -81,8 +81,7 @@ final class RespKeysCommand {
         } catch (SynapException e) {
             // A long script holds a shard, so retry this slice later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                requiredPosition =
-                        Math.max(requiredPosition, loop.access().takeAwaitedPosition());
+                requiredPosition = Math.max(requiredPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runSlice);
                 return;
             }

@@ -102,19 +102,11 @@ final class PubSubRpcs {
             ShardGroupRpc.of("interest changed", Effect.NONE, Idempotence.IDEMPOTENT, INT32, NO_BODY);
 
     static final ShardGroupRpc<ReportRequest, SubscriptionReport> REPORT = ShardGroupRpc.of(
-                    "report subscriptions",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(ReportRequest.class, PATTERN.withPresenceFlag(), INT64),
-                    fields(
-                            SubscriptionReport.class,
-                            INT64,
-                            INT64,
-                            INT64,
-                            INT64,
-                            INT32,
-                            INT32,
-                            RpcCodec.mapOf(PATTERN, INT32)));
+            "report subscriptions",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(ReportRequest.class, PATTERN.withPresenceFlag(), INT64),
+            fields(SubscriptionReport.class, INT64, INT64, INT64, INT64, INT32, INT32, RpcCodec.mapOf(PATTERN, INT32)));
 
     private PubSubRpcs() {}
 

@@ -329,13 +329,15 @@ public final class PubSubService {
         Set<PatternSubscribers> patterns = new HashSet<>();
         for (ChannelPattern channel : channels) {
             boolean sharded = channel.kind() == ChannelPattern.Kind.SHARD_CHANNEL;
-            Collections.addAll(patterns, findSubscribers(channel.bytes(), sharded).patterns());
+            Collections.addAll(
+                    patterns, findSubscribers(channel.bytes(), sharded).patterns());
         }
-        notifyInterrupted(/* byFailover= */ false, dispatcher -> {
-            Set<PubSubSubscriberState> affected = new HashSet<>();
-            patterns.forEach(pattern -> pattern.collectAllOnLoop(dispatcher, affected));
-            return affected;
-        });
+        notifyInterrupted(
+                /* byFailover= */ false, dispatcher -> {
+                    Set<PubSubSubscriberState> affected = new HashSet<>();
+                    patterns.forEach(pattern -> pattern.collectAllOnLoop(dispatcher, affected));
+                    return affected;
+                });
     }
 
     private void notifyInterrupted(

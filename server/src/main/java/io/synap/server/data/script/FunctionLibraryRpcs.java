@@ -23,27 +23,27 @@ final class FunctionLibraryRpcs {
 
     /** Returns the libraries of group 1, unless the caller has cached them. */
     static final ShardGroupRpc<ReadLibrariesRequest, Optional<Bytes>> READ = ShardGroupRpc.of(
-                    "read libraries",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(ReadLibrariesRequest.class, INT32, INT64, SHORT_STRING),
-                    BYTES.withPresenceFlag());
+            "read libraries",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(ReadLibrariesRequest.class, INT32, INT64, SHORT_STRING),
+            BYTES.withPresenceFlag());
 
     /** A compare-and-set of all libraries in group 1. */
     static final ShardGroupRpc<ReplaceLibrariesRequest, NoBody> REPLACE = ShardGroupRpc.of(
-                    "replace libraries",
-                    Effect.WRITE,
-                    Idempotence.AT_MOST_ONCE,
-                    fields(ReplaceLibrariesRequest.class, SHORT_STRING, BYTES),
-                    NO_BODY);
+            "replace libraries",
+            Effect.WRITE,
+            Idempotence.AT_MOST_ONCE,
+            fields(ReplaceLibrariesRequest.class, SHORT_STRING, BYTES),
+            NO_BODY);
 
     /** Returns the next stamp of the group with this number. */
-    static final ShardGroupRpc<Integer, Long> STAMP = ShardGroupRpc.of(
-                    "stamp libraries", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, INT64);
+    static final ShardGroupRpc<Integer, Long> STAMP =
+            ShardGroupRpc.of("stamp libraries", Effect.WRITE, Idempotence.AT_MOST_ONCE, INT32, INT64);
 
     /** Makes a group pull the libraries from group 1. */
-    static final ShardGroupRpc<NoBody, NoBody> PULL = ShardGroupRpc.of(
-                    "pull function libraries", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
+    static final ShardGroupRpc<NoBody, NoBody> PULL =
+            ShardGroupRpc.of("pull function libraries", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, NO_BODY);
 
     private FunctionLibraryRpcs() {}
 }

@@ -89,7 +89,8 @@ public final class SharedGroupService {
                 && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid. Groups
+        // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid.
+        // Groups
         // of Redis clients skip it, because those acknowledge by id and not by receipt.
         boolean continuesDeliveryNumbers = !config.equals(redisGroupConfig());
         return execute(new SharedGroupOperation.Create(

@@ -102,8 +102,7 @@ public final class SharedTopicClient {
             return false;
         }
         throw suspend(
-                TopicRpcs.DELETE,
-                (attempt, isRetry) -> new DeleteTopicRequest(topic, shared.id(), isRetry, attempt));
+                TopicRpcs.DELETE, (attempt, isRetry) -> new DeleteTopicRequest(topic, shared.id(), isRetry, attempt));
     }
 
     /**

@@ -40,8 +40,7 @@ final class TopicRpcs {
      *
      * @param partitions the partition count afterwards; 0 keeps it
      */
-    record AlterTopicRequest(
-            Bytes name, long createdMillis, int partitions, Settings changes, RpcAttempt attempt) {}
+    record AlterTopicRequest(Bytes name, long createdMillis, int partitions, Settings changes, RpcAttempt attempt) {}
 
     /** Looks for an earlier execution of a publish, on behalf of a group that knows this partition count. */
     record FindPublishRequest(Bytes topic, int partitions, IdempotencySessionId session, long number) {}
@@ -86,81 +85,76 @@ final class TopicRpcs {
     private static final RpcCodec<List<PartitionStatsEntry>> STATS_WITH_HISTORY = statsCodec(/* withHistory= */ true);
 
     static final ShardGroupRpc<CreateTopicRequest, NoBody> CREATE = ShardGroupRpc.of(
-                    "create topic",
-                    Effect.RESUMABLE_WRITE,
-                    Idempotence.DEDUPLICATED,
-                    fields(CreateTopicRequest.class, TOPIC, RpcAttempt.CODEC),
-                    NO_BODY);
+            "create topic",
+            Effect.RESUMABLE_WRITE,
+            Idempotence.DEDUPLICATED,
+            fields(CreateTopicRequest.class, TOPIC, RpcAttempt.CODEC),
+            NO_BODY);
 
     static final ShardGroupRpc<DeleteTopicRequest, NoBody> DELETE = ShardGroupRpc.of(
-                    "delete topic",
-                    Effect.RESUMABLE_WRITE,
-                    Idempotence.DEDUPLICATED,
-                    fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.CODEC),
-                    NO_BODY);
+            "delete topic",
+            Effect.RESUMABLE_WRITE,
+            Idempotence.DEDUPLICATED,
+            fields(DeleteTopicRequest.class, BYTES, INT64, BOOLEAN, RpcAttempt.CODEC),
+            NO_BODY);
 
     static final ShardGroupRpc<AlterTopicRequest, NoBody> ALTER = ShardGroupRpc.of(
-                    "alter topic",
-                    Effect.RESUMABLE_WRITE,
-                    Idempotence.DEDUPLICATED,
-                    fields(
-                            AlterTopicRequest.class,
-                            BYTES,
-                            INT64,
-                            INT32,
-                            RpcCodec.<Settings>of(SharedTopic::writeChanges, SharedTopic::readChanges),
-                            RpcAttempt.CODEC),
-                    NO_BODY);
+            "alter topic",
+            Effect.RESUMABLE_WRITE,
+            Idempotence.DEDUPLICATED,
+            fields(
+                    AlterTopicRequest.class,
+                    BYTES,
+                    INT64,
+                    INT32,
+                    RpcCodec.<Settings>of(SharedTopic::writeChanges, SharedTopic::readChanges),
+                    RpcAttempt.CODEC),
+            NO_BODY);
 
     static final ScatterRpc<FindPublishRequest, FindPublishResponse> FIND_PUBLISH = ScatterRpc.of(
-                    "find topic publish",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(
-                            FindPublishRequest.class,
-                            BYTES,
-                            INT32,
-                            fields(IdempotencySessionId.class, INT64, INT64),
-                            INT64),
-                    fields(FindPublishResponse.class, BOOLEAN, INT64, BYTES.withPresenceFlag()));
+            "find topic publish",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(FindPublishRequest.class, BYTES, INT32, fields(IdempotencySessionId.class, INT64, INT64), INT64),
+            fields(FindPublishResponse.class, BOOLEAN, INT64, BYTES.withPresenceFlag()));
 
     static final ShardGroupRpc<NoBody, TopicCopiesResponse> LIST_COPIES = ShardGroupRpc.of(
-                    "list shared topics",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    NO_BODY,
-                    fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()));
+            "list shared topics",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            NO_BODY,
+            fields(TopicCopiesResponse.class, INT64, TOPIC.list(), INT64.untilEnd()));
 
     /** A compare-and-set, which returns the resulting version of the copies. */
     static final ShardGroupRpc<UpdateCopiesRequest, Long> UPDATE_COPIES = ShardGroupRpc.of(
-                    "update shared topics",
-                    Effect.WRITE,
-                    Idempotence.AT_MOST_ONCE,
-                    fields(UpdateCopiesRequest.class, INT64, TOPIC.list(), BYTES.list()),
-                    INT64);
+            "update shared topics",
+            Effect.WRITE,
+            Idempotence.AT_MOST_ONCE,
+            fields(UpdateCopiesRequest.class, INT64, TOPIC.list(), BYTES.list()),
+            INT64);
 
     /** Returns whether the topic with this name exists. */
-    static final ScatterRpc<Bytes, Boolean> FIND = ScatterRpc.of(
-                    "find topic", Effect.NONE, Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN);
+    static final ScatterRpc<Bytes, Boolean> FIND =
+            ScatterRpc.of("find topic", Effect.NONE, Idempotence.IDEMPOTENT, REMAINING_BYTES, BOOLEAN);
 
     /** Validates a creation or an alteration before it begins. */
-    static final ScatterRpc<SharedTopic, NoBody> CHECK = ScatterRpc.of(
-                    "check topic", Effect.NONE, Idempotence.IDEMPOTENT, TOPIC, NO_BODY);
+    static final ScatterRpc<SharedTopic, NoBody> CHECK =
+            ScatterRpc.of("check topic", Effect.NONE, Idempotence.IDEMPOTENT, TOPIC, NO_BODY);
 
     /** Creates, alters or deletes the parts of topics, and returns the metadata of the topics that exist afterwards. */
     static final ScatterRpc<List<SharedTopic>, List<TopicState>> CHANGE_PARTS = ScatterRpc.of(
-                    "change topic parts",
-                    Effect.WRITE,
-                    Idempotence.IDEMPOTENT,
-                    TOPIC.list(),
-                    fields(TopicState.class, BYTES, INT32, INT64).untilEnd());
+            "change topic parts",
+            Effect.WRITE,
+            Idempotence.IDEMPOTENT,
+            TOPIC.list(),
+            fields(TopicState.class, BYTES, INT32, INT64).untilEnd());
 
     static final ScatterRpc<PartitionStatsRequest, List<PartitionStatsEntry>> PARTITION_STATS = ScatterRpc.of(
-                    "read partition stats",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(PartitionStatsRequest.class, BYTES.list(), OMITTED_IF_FALSE),
-                    request -> request.withHistory() ? STATS_WITH_HISTORY : STATS);
+            "read partition stats",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(PartitionStatsRequest.class, BYTES.list(), OMITTED_IF_FALSE),
+            request -> request.withHistory() ? STATS_WITH_HISTORY : STATS);
 
     private TopicRpcs() {}
 

@@ -12,11 +12,7 @@ import java.util.List;
 final class AccessLogRpcs {
     /** Passes batches of request records, in the row format, to the group that runs the extensions. */
     static final ShardGroupRpc<List<Bytes>, NoBody> APPEND = ShardGroupRpc.of(
-                    "append access records",
-                    Effect.WRITE,
-                    Idempotence.AT_MOST_ONCE,
-                    RpcCodec.BYTES.list(),
-                    RpcCodec.NO_BODY);
+            "append access records", Effect.WRITE, Idempotence.AT_MOST_ONCE, RpcCodec.BYTES.list(), RpcCodec.NO_BODY);
 
     private AccessLogRpcs() {}
 }

@@ -5,8 +5,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
-import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.durability.CommitBarrier;
+import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -403,7 +403,10 @@ public final class RespEventLoop {
      * @param awaitedPosition the log position that must be synced before the reply is sent; 0 for none
      */
     boolean tryReplyToSuspended(
-            RespConnection connection, SuspendedCommand command, long awaitedPosition, BlockingCommand.Attempt attempt) {
+            RespConnection connection,
+            SuspendedCommand command,
+            long awaitedPosition,
+            BlockingCommand.Attempt attempt) {
         lastRecordedWritePosition = access.lastWritePosition();
         access.refreshClockAndBudget();
         reply.beginBatch(connection.client().isResp3(), settings.outputBytesMax());

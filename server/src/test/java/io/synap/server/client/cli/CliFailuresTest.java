@@ -74,8 +74,8 @@ class CliFailuresTest {
         assertThat(shell.run("logs send " + project, new ByteArrayInputStream(log)))
                 .contains("--encoding")
                 .endsWith("2 accepted, 1 invalid_text\n");
-        Eventually.until(() ->
-                shell.run("logs read " + project + " --raw -q", "").equals("grün\nok\ngr\uFFFDn\nok\n"));
+        Eventually.until(
+                () -> shell.run("logs read " + project + " --raw -q", "").equals("grün\nok\ngr\uFFFDn\nok\n"));
     }
 
     @Test

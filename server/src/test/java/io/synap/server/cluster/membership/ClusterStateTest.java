@@ -51,7 +51,8 @@ class ClusterStateTest {
         startNext();
         startNext();
         startNext();
-        Eventually.until(() -> members.stream().allMatch(each -> each.node().featureLevel().recorded() > 0));
+        Eventually.until(() ->
+                members.stream().allMatch(each -> each.node().featureLevel().recorded() > 0));
         members.removeLast().close();
         TestServer follower = members.get(1 - members.indexOf(leader()));
         aChangeReachesAMemberThatWasDown(follower);

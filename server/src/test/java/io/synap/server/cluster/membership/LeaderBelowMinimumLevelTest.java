@@ -66,7 +66,8 @@ class LeaderBelowMinimumLevelTest {
             Eventually.until(() -> lines.list.stream()
                     .anyMatch(line -> line.getFormattedMessage().contains(leader + " has feature level 1,")));
             assertThat(cluster.tracker(name).leader()).isNull();
-            assertThat(cluster.request(leader, "GET", "/cluster", "").join().body()).contains("\"feature_level\":1,");
+            assertThat(cluster.request(leader, "GET", "/cluster", "").join().body())
+                    .contains("\"feature_level\":1,");
 
             setLevel(cluster.node(leader), FeatureLevel.MIN);
 

@@ -127,7 +127,10 @@ final class ClusterBackupTest {
             live.move("far", 2);
             assertThat(live.call(2, "SET", "far", "kept")).isEqualTo("OK");
 
-            assertThat(synap("backup", path("backup"), "--server=127.0.0.1:" + live.member(1).httpPort()))
+            assertThat(synap(
+                            "backup",
+                            path("backup"),
+                            "--server=127.0.0.1:" + live.member(1).httpPort()))
                     .startsWith("0 ")
                     .contains("64 shards of 2 groups")
                     .endsWith("verified");

@@ -385,7 +385,8 @@ class TokenRenewalTest {
             var visitor = lab.bearer(lab.tokenFor("user-1", 600), "");
             String issuer = Objects.requireNonNull(visitor.token()).issuer();
             Grantor disconnected = visitor.grantor();
-            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop")).isTrue();
+            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop"))
+                    .isTrue();
             int revocations = AccountWriter.EXPIRED_REVOCATIONS_MAX + 2;
 
             for (int user = 0; user < revocations; user++) {
@@ -400,7 +401,8 @@ class TokenRenewalTest {
             assertThat(lab.accounts.directory().revocations())
                     .hasSize(revocations - 1)
                     .doesNotContainKey(TokenRevocation.recordName("", "user-0"));
-            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop")).isFalse();
+            assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop"))
+                    .isFalse();
             assertThat(bystander.permissions()).isSameAs(compiled);
         }
     }

@@ -13,7 +13,8 @@ final class ForwardingQueueTest {
     private final ForwardedPubSubMessage b = message("b", true);
     private final ForwardedPubSubMessage c = message("c", false);
     private final ForwardedPubSubMessage d = message("d", false);
-    private final ForwardingQueue queueOfTwo = new ForwardingQueue(2L * a.message().size());
+    private final ForwardingQueue queueOfTwo =
+            new ForwardingQueue(2L * a.message().size());
     private final DroppedChannels dropped = new DroppedChannels();
 
     private static byte[] utf8(String text) {

@@ -43,7 +43,11 @@ final class QueueLimitsAndWorkersTest {
     @BeforeAll
     void start() throws IOException {
         List<String> settings = List.of(
-                "persistence.enabled=false", "http.port=0", "resp.port=0", "metrics.host=false", "server.event_loops=4");
+                "persistence.enabled=false",
+                "http.port=0",
+                "resp.port=0",
+                "metrics.host=false",
+                "server.event_loops=4");
         server = TestServer.of(ServerInternals.startWithEngineClock(SynapConfig.load(null, Map.of(), settings), clock));
     }
 

@@ -79,10 +79,14 @@ final class DeletedFileAlertsTest {
         });
         receiver.start();
         try {
-            String hook = "'type':'webhook','url':'http://127.0.0.1:" + receiver.getAddress().getPort() + "/'}";
+            String hook = "'type':'webhook','url':'http://127.0.0.1:"
+                    + receiver.getAddress().getPort() + "/'}";
             project.post("/channels", "{'id':'once','attempts_max':1," + hook).ok();
-            project.post("/channels", "{'id':'patient','backoff_ms':1000," + hook).ok();
-            project.post("/rules", "{'id':'r','type':'rate','threshold':0,'window_ms':20000,'channels':['once','patient']}")
+            project.post("/channels", "{'id':'patient','backoff_ms':1000," + hook)
+                    .ok();
+            project.post(
+                            "/rules",
+                            "{'id':'r','type':'rate','threshold':0,'window_ms':20000,'channels':['once','patient']}")
                     .ok();
             project.evaluate();
             String file = upload(List.of("ERROR export of " + SECRET + " failed"));

@@ -140,7 +140,8 @@ final class HardDeleteTest {
     private void remine(String json) {
         send("POST", "/patterns/remine", json);
         LogProjectRooms rooms = server.store().rooms(project.project());
-        Eventually.until(() -> rooms.backlog().length() == 0 && rooms.checkpoint().remineOffset() < 0);
+        Eventually.until(
+                () -> rooms.backlog().length() == 0 && rooms.checkpoint().remineOffset() < 0);
     }
 
     @Test

@@ -94,8 +94,12 @@ class LogFileResultsTest {
         byte[] log = "2026-03-01 10:00:00 INFO 表\n2026-03-01 10:00:01 INFO ok\n".getBytes(Charset.forName("Shift_JIS"));
         String path = path(project) + route;
 
-        assertThat(server.send("POST", path + "encoding=Shift_JIS", log).ok().has("warnings")).isFalse();
-        assertThat(server.send("POST", path + "encoding=UTF-8", log).ok().at("/warnings/0").asText())
+        assertThat(server.send("POST", path + "encoding=Shift_JIS", log).ok().has("warnings"))
+                .isFalse();
+        assertThat(server.send("POST", path + "encoding=UTF-8", log)
+                        .ok()
+                        .at("/warnings/0")
+                        .asText())
                 .contains("invalid text (U+FFFD or NUL): 1.", "'encoding'");
         assertThat(server.send("POST", path + "encoding=ansi", log).text()).contains("'ansi' is not an encoding");
 

@@ -373,15 +373,20 @@ class LogSourcesTest {
         Path file = Files.writeString(server.folder().resolve(project + ".log"), "файл\n", cyrillic);
         int port = TestPorts.free();
 
-        create("'id':'f','type':'file','encoding':'windows-1251','path':'" + file + "'").ok();
+        create("'id':'f','type':'file','encoding':'windows-1251','path':'" + file + "'")
+                .ok();
         create("'id':'wrong','type':'file','path':'" + file + "'").ok();
-        create("'id':'s','type':'syslog','encoding':'windows-1251','port':" + port).ok();
+        create("'id':'s','type':'syslog','encoding':'windows-1251','port':" + port)
+                .ok();
         send(port, "сеть".getBytes(cyrillic));
 
         awaitBodies("файл", "сеть", "\uFFFD".repeat(4));
         until(() -> assertThat(server.get(path("/wrong")).text()).contains("\"invalid_text\":1", "'encoding'"));
         assertThat(server.get(path("/f")).text()).contains("windows-1251").doesNotContain("invalid_text");
-        assertThat(create("'type':'syslog','encoding':'UTF-16LE','port':" + port).text()).contains("framed in ASCII");
-        assertThat(create("'type':'gelf','encoding':'UTF-8','port':" + port).text()).contains("has no encoding");
+        assertThat(create("'type':'syslog','encoding':'UTF-16LE','port':" + port)
+                        .text())
+                .contains("framed in ASCII");
+        assertThat(create("'type':'gelf','encoding':'UTF-8','port':" + port).text())
+                .contains("has no encoding");
     }
 }

@@ -75,14 +75,17 @@ class UploadTest {
         server.post(files + "?wait=true", LINES).ok();
 
         assertThat(records()).isEqualTo(4000);
-        Eventually.until(() -> server.get(project + "/patterns").ok().at("/data/0/count").asInt() == 4000);
-        assertThat(server.get(files + "?status=failed").ok().at("/data/0/lines").asInt()).isZero();
+        Eventually.until(
+                () -> server.get(project + "/patterns").ok().at("/data/0/count").asInt() == 4000);
+        assertThat(server.get(files + "?status=failed").ok().at("/data/0/lines").asInt())
+                .isZero();
     }
 
     @ParameterizedTest
     @CsvSource({"true, 1", "false, 3"})
     void nextUploadRemovesTheLinesOfAnAtomicUploadThatACrashHasInterrupted(boolean isAtomic, int records) {
-        String file = server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
+        String file =
+                server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
         UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, isAtomic);
         server.store().metadata().put(UploadedFileMetadata.KIND, id, file, interrupted);
 

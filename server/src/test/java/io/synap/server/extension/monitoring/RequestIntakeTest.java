@@ -245,9 +245,9 @@ class RequestIntakeTest {
             {"key":"http.target","value":{"stringValue":"/carts"}}]}]}]}]}
             """;
         long now = System.currentTimeMillis();
-        LongFunction<JsonNode> export = millis -> server.post(
-                        own + "/v1/traces", body.replace("NOW", Long.toString(millis)), AS_JSON)
-                .ok();
+        LongFunction<JsonNode> export =
+                millis -> server.post(own + "/v1/traces", body.replace("NOW", Long.toString(millis)), AS_JSON)
+                        .ok();
 
         assertThat(List.of(export.apply(now), export.apply(now))).allMatch(JsonNode::isEmpty);
         server.extensions().getOrStartRuntime().get(ApiMonitoringService.class).start();

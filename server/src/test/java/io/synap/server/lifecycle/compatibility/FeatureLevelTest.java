@@ -139,8 +139,8 @@ class FeatureLevelTest {
             for (String name : ThreeVoterCluster.VOTERS) {
                 Eventually.until(() -> cluster.node(name).featureLevel().recorded() == oldLevel);
             }
-            for (String name : List.of(
-                    cluster.followers().getFirst(), cluster.followers().getLast(), cluster.leader())) {
+            for (String name :
+                    List.of(cluster.followers().getFirst(), cluster.followers().getLast(), cluster.leader())) {
                 var _ = cluster.stop(name);
                 setFileLevel(name, oldLevel);
             }

@@ -14,17 +14,17 @@ class RemovalAnnouncementsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            cli synap_queue_tail                                       | queue tail
-            cli synap_queue_peek --follow                              | --follow
-            http GET /api/v1/queues                                    | /api/v1/queues
-            http GET /api/v1/queues ?prefix                            | prefix
-            http POST /api/v1/queues field name                        | name
-            metric synap_keys gauge                                    | synap_keys
-            resp qtail arity -2                                        | qtail
-            java io.synap.Queue$Stats                                  | Stats
-            java io.synap.Stats :: io.synap.Stats(long, long)          | Stats
-            java io.synap.Queue :: long remove(java.lang.String, long) | Queue.remove
-            """)
+        cli synap_queue_tail                                       | queue tail
+        cli synap_queue_peek --follow                              | --follow
+        http GET /api/v1/queues                                    | /api/v1/queues
+        http GET /api/v1/queues ?prefix                            | prefix
+        http POST /api/v1/queues field name                        | name
+        metric synap_keys gauge                                    | synap_keys
+        resp qtail arity -2                                        | qtail
+        java io.synap.Queue$Stats                                  | Stats
+        java io.synap.Stats :: io.synap.Stats(long, long)          | Stats
+        java io.synap.Queue :: long remove(java.lang.String, long) | Queue.remove
+        """)
     void removalNeedsItsWholeNameAsCodeInTheFirstSection(String line, String name) {
         List<String> removed = List.of(line);
         String code = "`" + name + "`";

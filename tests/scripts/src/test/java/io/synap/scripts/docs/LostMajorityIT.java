@@ -66,7 +66,8 @@ final class LostMajorityIT {
     @Test
     void documentedRecoveryFromQuorumLossKeepsTheSurvivorsDataAndLocksOutFormerMembers() throws IOException {
         loseMajority();
-        assertThat(shell.run("./synap backup running --config n1.yml || echo failed with $?").printed())
+        assertThat(shell.run("./synap backup running --config n1.yml || echo failed with $?")
+                        .printed())
                 .contains("this member has no contact with a leader", "intact; only applied writes", "failed with 1");
 
         for (MarkdownCodeBlock block :

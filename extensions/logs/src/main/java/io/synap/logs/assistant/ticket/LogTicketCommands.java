@@ -60,8 +60,7 @@ public final class LogTicketCommands {
         handlers.add(TicketDescriptors.CREATE_TICKET, this::create);
         handlers.add(TicketDescriptors.LIST_TICKETS, this::list);
         handlers.add(
-                TicketDescriptors.GET_TICKET,
-                request -> ExtensionReply.of(forCaller(request, json(get(request)))));
+                TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(forCaller(request, json(get(request)))));
         handlers.add(TicketDescriptors.UPDATE_TICKET, this::update);
         handlers.add(TicketDescriptors.DELETE_TICKET, this::delete);
     }
@@ -76,7 +75,8 @@ public final class LogTicketCommands {
         if (duplicate.isEmpty()) {
             ObjectNode json = withEvidence(
                     SnakeCaseJson.object(ticket),
-                    AnalysisPromptContext.of(store, request.project(), ticket.analysis(), request.caller()::mayReadRoom),
+                    AnalysisPromptContext.of(
+                            store, request.project(), ticket.analysis(), request.caller()::mayReadRoom),
                     ticket.patterns());
             synchronized (this) {
                 duplicate = findDuplicate(request, ticket);
@@ -258,7 +258,8 @@ public final class LogTicketCommands {
     /** The room that a ticket's evidence quotes, or an empty string. */
     private static String roomOf(ObjectNode ticket) {
         // Tickets of version 1.2 or earlier have only the redacted name.
-        return ticket.path(EVIDENCE_ROOM).asText(ticket.path(EVIDENCE).path("room").asText(""));
+        return ticket.path(EVIDENCE_ROOM)
+                .asText(ticket.path(EVIDENCE).path("room").asText(""));
     }
 
     private ObjectNode withConsoleLink(ExtensionRequest request, ObjectNode ticket) {

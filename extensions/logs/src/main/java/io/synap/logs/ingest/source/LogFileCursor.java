@@ -203,7 +203,8 @@ record LogFileCursor(
      */
     static LogFileCursor afterLastCompleteLine(
             ByteBuffer headBytes, ByteBuffer tailBytes, long chunkOffset, TextEncoding declared) {
-        Charset charset = declared.orMarkOf(headBytes.array(), headBytes.limit()).charset();
+        Charset charset =
+                declared.orMarkOf(headBytes.array(), headBytes.limit()).charset();
         // A chunk from the middle of the log can start inside a line. Use its first bytes as the tail checksum, and
         // treat it as the rest of a line.
         int first = chunkOffset == 0 ? 0 : CHECKSUM_WINDOW_BYTES;

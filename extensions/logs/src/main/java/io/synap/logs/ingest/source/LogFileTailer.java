@@ -261,9 +261,14 @@ final class LogFileTailer implements LogSourceReader {
     private void addSkippedColumnDirective(TailedFile tailed, LogSourceSink.Batch lines) throws IOException {
         ByteBuffer skipped = tailed.file.read(0, Math.min(tailed.cursor.offset(), LogLineReader.LINE_BYTES_MAX));
         String[] last = {""};
-        var _ = LogFileCursor.START.consumeLines(skipped, 0, encoding, /* isFinal= */ false, (text, _, _) -> {
-            last[0] = ColumnDirectiveParser.isDirective(text) ? text : last[0];
-        });
+        var _ = LogFileCursor.START.consumeLines(
+                skipped,
+                0,
+                encoding,
+                /* isFinal= */ false,
+                (text, _, _) -> {
+                    last[0] = ColumnDirectiveParser.isDirective(text) ? text : last[0];
+                });
         if (!last[0].isEmpty()) {
             lines.add(lineOf(tailed, last[0]));
         }

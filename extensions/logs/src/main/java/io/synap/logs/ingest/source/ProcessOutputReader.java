@@ -113,7 +113,11 @@ final class ProcessOutputReader implements LogSourceReader {
                 .daemon()
                 .name("synap-source-" + stream)
                 .start(() -> MessageFramer.read(
-                        encoding.toUtf8(pipe), MessageFramer.Framing.LINES, UTF_8, heapBudget, (bytes, length, isRest, _) -> {
+                        encoding.toUtf8(pipe),
+                        MessageFramer.Framing.LINES,
+                        UTF_8,
+                        heapBudget,
+                        (bytes, length, isRest, _) -> {
                             lineBuffer.put(new RawLogLine(
                                             LogLineReader.text(bytes, 0, length),
                                             stream,

@@ -291,7 +291,8 @@ public final class FileUploadCommands {
     /** Does not wait for the worker, which applies the purge before it reads any later line. */
     private void requestPurge(UploadedFileMetadata file) {
         var _ = store.rooms(file.project())
-                .sendControlMessageAndWait(MiningControlMessage.PURGE_SOURCE, file.id().getBytes(UTF_8), Duration.ZERO);
+                .sendControlMessageAndWait(
+                        MiningControlMessage.PURGE_SOURCE, file.id().getBytes(UTF_8), Duration.ZERO);
     }
 
     private void recordFailure(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {

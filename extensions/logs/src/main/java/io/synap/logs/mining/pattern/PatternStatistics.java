@@ -117,7 +117,8 @@ final class PatternStatistics {
                     .max()
                     .orElseThrow();
             lastMillis = Math.min(lastMillis, endMillis - 1);
-            firstMillis = Math.min(lastMillis, Math.max(firstMillis, buckets.getFirst().startMs()));
+            firstMillis = Math.min(
+                    lastMillis, Math.max(firstMillis, buckets.getFirst().startMs()));
         }
         boolean isLastEntryLater = exampleMinute > source.lastMillis() / MINUTE_MILLIS;
         return sources.remove(source.id(), !source.hasExpiredEntries(), isLastEntryLater) && count > 0;

@@ -89,9 +89,12 @@ class LogFileCursorTest {
     void fileInAnyEncodingGrowingByteByByteYieldsEachEntryOnce(String name) {
         String entry = "{\"level\":\"warn\",\"msg\":\"ポ表\"}";
         Map<String, String> entriesByFile = Map.of(
-                "ポ表\n".repeat(90), "ポ表",
-                "level|msg\n" + "warn|\"ポ表\"\n".repeat(90), entry,
-                "[\n" + (entry + ",\n").repeat(89) + entry + "]", entry);
+                "ポ表\n".repeat(90),
+                "ポ表",
+                "level|msg\n" + "warn|\"ポ表\"\n".repeat(90),
+                entry,
+                "[\n" + (entry + ",\n").repeat(89) + entry + "]",
+                entry);
         entriesByFile.forEach((text, expected) -> {
             lines.clear();
             byte[] file = text.getBytes(Charset.forName(name));

@@ -124,7 +124,8 @@ class PatternEditTest {
         String id = fixture.add("user zoe has left");
         NAMES.forEach(name -> fixture.add("user " + name + " has left"));
         fixture.registry.resetForRemining();
-        NAMES.forEach(name -> fixture.registry.add("app", id, ParsedLogEntry.unparsed("user " + name + " has left"), NOW));
+        NAMES.forEach(
+                name -> fixture.registry.add("app", id, ParsedLogEntry.unparsed("user " + name + " has left"), NOW));
 
         assertThat(fixture.details(id).path("count").asInt()).isEqualTo(16);
         fixture.edit(PatternEdit.update(id, "logout", null));

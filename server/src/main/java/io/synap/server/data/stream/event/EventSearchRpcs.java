@@ -35,15 +35,15 @@ final class EventSearchRpcs {
     private static final RpcCodec<SearchCursor> CURSOR = fields(SearchCursor.class, INT32, INT64);
 
     static final ScatterRpc<SearchRequest, SearchResult> SEARCH = ScatterRpc.of(
-                    "search events",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    fields(SearchRequest.class, STRING, INT32, CURSOR, INT32),
-                    fields(
-                            SearchResult.class,
-                            fields(FoundEvent.class, INT32, CURSOR, BYTES, STRING, INT64, BYTES)
-                                    .list(),
-                            CURSOR));
+            "search events",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            fields(SearchRequest.class, STRING, INT32, CURSOR, INT32),
+            fields(
+                    SearchResult.class,
+                    fields(FoundEvent.class, INT32, CURSOR, BYTES, STRING, INT64, BYTES)
+                            .list(),
+                    CURSOR));
 
     private EventSearchRpcs() {}
 }

@@ -218,8 +218,7 @@ final class SlicedStreamRead {
         } catch (SynapException e) {
             // The shard is temporarily unavailable. Retry later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                requiredPosition =
-                        Math.max(requiredPosition, loop.access().takeAwaitedPosition());
+                requiredPosition = Math.max(requiredPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runIteration);
                 return;
             }

@@ -40,12 +40,11 @@ final class PartitionRpcs {
     private static final RpcCodec<StartOffset> START_OFFSET = fields(StartOffset.class, INT64, INT64, BOOLEAN);
 
     static final ScatterRpc<List<Read>, List<PartitionResult>> READ = ScatterRpc.of(
-                    "read partitions",
-                    Effect.NONE,
-                    Idempotence.IDEMPOTENT,
-                    RpcCodec.of(PartitionRpcs::writeRequest, PartitionRpcs::readRequest)
-                            .untilEnd(),
-                    PartitionRpcs::resultsCodec);
+            "read partitions",
+            Effect.NONE,
+            Idempotence.IDEMPOTENT,
+            RpcCodec.of(PartitionRpcs::writeRequest, PartitionRpcs::readRequest).untilEnd(),
+            PartitionRpcs::resultsCodec);
 
     private PartitionRpcs() {}
 
