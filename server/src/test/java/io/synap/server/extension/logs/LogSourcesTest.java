@@ -377,8 +377,10 @@ class LogSourcesTest {
         create("'id':'wrong','type':'file','path':'" + file + "'").ok();
         create("'id':'s','type':'syslog','encoding':'windows-1251','port':" + port).ok();
         send(port, "сеть".getBytes(cyrillic));
+        Files.writeString(server.folder().resolve("script.sh"), "cat " + file);
+        create("'type':'command','encoding':'windows-1251','command':'script','interval_ms':600000").ok();
 
-        awaitBodies("файл", "сеть", "\uFFFD".repeat(4));
+        awaitBodies("файл", "файл", "сеть", "\uFFFD".repeat(4));
         until(() -> assertThat(server.get(path("/wrong")).text()).contains("\"invalid_text\":1", "'encoding'"));
         assertThat(server.get(path("/f")).text()).contains("windows-1251").doesNotContain("invalid_text");
         assertThat(create("'type':'syslog','encoding':'UTF-16LE','port':" + port).text()).contains("framed in ASCII");

@@ -109,19 +109,15 @@ final class ProcessOutputReader implements LogSourceReader {
     /** Uses a platform thread, because a virtual thread would pin its carrier while blocked on a pipe. */
     private Thread startReader(String stream, InputStream pipe) {
         Map<String, String> attributes = Map.of("log.iostream", stream);
+        MessageFramer.Receiver receiver = (bytes, length, isRest, _) -> {
+            String text = LogLineReader.text(bytes, 0, length);
+            lineBuffer.put(new RawLogLine(text, stream, 0, attributes, /* whole= */ false).asRestIf(isRest));
+        };
         return Thread.ofPlatform()
                 .daemon()
                 .name("synap-source-" + stream)
                 .start(() -> MessageFramer.read(
-                        encoding.toUtf8(pipe), MessageFramer.Framing.LINES, UTF_8, heapBudget, (bytes, length, isRest, _) -> {
-                            lineBuffer.put(new RawLogLine(
-                                            LogLineReader.text(bytes, 0, length),
-                                            stream,
-                                            0,
-                                            attributes,
-                                            /* whole= */ false)
-                                    .asRestIf(isRest));
-                        }));
+                        encoding.toUtf8(pipe), MessageFramer.Framing.LINES, UTF_8, heapBudget, receiver));
     }
 
     @Override

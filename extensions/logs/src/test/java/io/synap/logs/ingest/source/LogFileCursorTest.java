@@ -86,7 +86,7 @@ class LogFileCursorTest {
     /** In Shift-JIS, these characters end with the bytes of a backslash and of a vertical bar. */
     @ParameterizedTest
     @ValueSource(strings = {"Shift_JIS", "ISO-2022-JP", "GB18030", "UTF-16LE", "UTF-32BE"})
-    void fileInAnyEncodingGrowingByteByByteYieldsEachEntryOnce(String name) {
+    void growingFileInAnyEncodingYieldsEachEntryOnce(String name) {
         String entry = "{\"level\":\"warn\",\"msg\":\"ポ表\"}";
         Map<String, String> entriesByFile = Map.of(
                 "ポ表\n".repeat(90), "ポ表",
@@ -96,7 +96,8 @@ class LogFileCursorTest {
             lines.clear();
             byte[] file = text.getBytes(Charset.forName(name));
             LogFileCursor cursor = LogFileCursor.START;
-            for (int length = 0; length <= file.length; length++) {
+            for (int read = 0, length = 0; length < file.length; read++) {
+                length = Math.min(file.length, length + 1 + read % 9);
                 ByteBuffer chunk = ByteBuffer.wrap(Arrays.copyOfRange(file, (int) cursor.chunkStart(), length));
                 cursor = cursor.consumeLines(
                         chunk, cursor.chunkStart(), TextEncoding.named(name), false, (line, _, _) -> lines.add(line));
