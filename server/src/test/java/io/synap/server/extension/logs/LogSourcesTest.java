@@ -380,7 +380,8 @@ class LogSourcesTest {
                 .ok();
         send(port, "сеть".getBytes(cyrillic));
         Files.writeString(server.folder().resolve("script.sh"), "cat " + file);
-        create("'type':'command','encoding':'windows-1251','command':'script','interval_ms':600000").ok();
+        create("'type':'command','encoding':'windows-1251','command':'script','interval_ms':600000")
+                .ok();
 
         awaitBodies("файл", "файл", "сеть", "\uFFFD".repeat(4));
         until(() -> assertThat(server.get(path("/wrong")).text()).contains("\"invalid_text\":1", "'encoding'"));
