@@ -72,7 +72,7 @@ class GroupDiscoveryTest {
                 name,
                 Stream.concat(Stream.of(settings), Stream.of("cluster.nodes=[" + name + "@" + address(name) + "]"))
                         .toArray(String[]::new));
-        Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> server.node().featureLevel().recorded() == FeatureLevel.MAX);
         return server;
     }
 
@@ -170,7 +170,7 @@ class GroupDiscoveryTest {
         grid.stop();
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
         TestServer founder = start("m1", "grid.group=east");
-        Eventually.until(() -> founder.node().featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> founder.node().featureLevel().recorded() == FeatureLevel.MAX);
 
         assertThat(founder.ask("GET /health/ready").path("http_status").asInt()).isEqualTo(503);
         assertThat(String.valueOf(founder.redis("SET", "key", "lost"))).contains("has not been added");
@@ -256,7 +256,7 @@ class GroupDiscoveryTest {
     void shardGroupNotYetAddedToClusterRejectsWritesOfEmbeddedClient() throws IOException {
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
         TestServer founder = start("m1", "grid.group=east");
-        Eventually.until(() -> founder.node().featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> founder.node().featureLevel().recorded() == FeatureLevel.MAX);
 
         try (SynapClient client = SynapClient.over(founder.transport(), new ClientOptions())) {
             assertThatThrownBy(() ->

@@ -38,7 +38,7 @@ class HistoryMigrationFailoverTest {
     void start(@TempDir Path folder) throws IOException {
         target = new ThreeVoterCluster(folder);
         String leader = target.leader();
-        Eventually.until(() -> target.node(leader).featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> target.node(leader).featureLevel().recorded() == FeatureLevel.MAX);
         source = target.addGroupWith(ROOM);
         assertThat(request("PUT", "/streams/orders", "{}")).startsWith("20");
         for (int number = 0; number < EVENTS; number++) {

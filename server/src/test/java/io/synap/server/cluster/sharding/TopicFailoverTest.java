@@ -142,7 +142,7 @@ class TopicFailoverTest {
     /** Returns the leader. */
     private static String createTopic(ThreeVoterCluster cluster) {
         String leader = cluster.leader();
-        Eventually.until(() -> cluster.node(leader).featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> cluster.node(leader).featureLevel().recorded() == FeatureLevel.MAX);
         cluster.call(leader, "topic.create", "{'topic':'orders','num_partitions':2}");
         return leader;
     }
