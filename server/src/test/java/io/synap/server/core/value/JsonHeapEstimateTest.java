@@ -23,10 +23,10 @@ class JsonHeapEstimateTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+    @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
     void nodesAreCountedInUtf16AndUtf32Input(String encoding) {
         // One byte of this character is a quotation mark.
-        byte[] text = ("[\"\u2200\"" + ",{}".repeat(1_000) + "]").getBytes(Charset.forName(encoding));
+        byte[] text = ("\uFEFF[\"\u2200\"" + ",{}".repeat(1_000) + "]").getBytes(Charset.forName(encoding));
 
         assertThat(BoundedJsonParser.read(text)).hasSize(1_001);
         assertThat(JsonHeapEstimate.bytesOf(text)).isBetween(100_000L, 250_000L);
