@@ -29,9 +29,7 @@
   }
 
   async function run() {
-    // Sent only if it is or was set, because the leader can be of a version that does not know it.
-    const history = memoryBytes || present?.retention.memory_bytes ? { memory_bytes: memoryBytes ?? 0 } : {};
-    const retention = { count: count ?? 0, bytes: bytes ?? 0, age_ms: ageMs ?? 0, ...history };
+    const retention = { count: count ?? 0, bytes: bytes ?? 0, age_ms: ageMs ?? 0, memory_bytes: memoryBytes ?? 0 };
     const shown = present && 'room' in present ? present.room : (topic?.topic ?? nameOf(name));
     const settings = { [kind]: shown, retention, compaction: compacted ? 'key' : 'none' };
     if (present) {

@@ -76,7 +76,7 @@ final class ReplicationHistoryFork {
         int levelShard = HashSlots.shardOf(levelRecord.toArray());
         int level = Math.max(FeatureLevelFile.readIfPresent(files, directory), OperationType.FEATURE_LEVEL_MIN);
         FeatureLevelFile.write(level, files, directory);
-        // The level comes first, so that a replica of an earlier version stops before an operation that it cannot read.
+        // The level comes first, so that it precedes every operation that needs it.
         applyAndLog(
                 levelShard,
                 new SystemRecordOperation.Put(

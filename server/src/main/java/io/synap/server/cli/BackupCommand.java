@@ -6,6 +6,7 @@ import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.FilePaths;
 import io.synap.protocol.text.Plural;
 import io.synap.replication.backup.BackupCreator;
@@ -52,6 +53,20 @@ import picocli.CommandLine.Spec;
 final class BackupCommand implements Callable<Integer> {
     /** A backup that a running server has written into its data folder. */
     private record ServerBackup(Path folder, boolean isPartOfCluster) {}
+
+    /** The server has answered with an error, before it has sent any data. */
+    private static final class RefusedException extends IOException {
+        private final String body;
+
+        RefusedException(ServerAddress address, String body) {
+            super("the server at " + address + " refused: " + body);
+            this.body = body;
+        }
+
+        boolean is(ErrorCode code) {
+            return body.contains('"' + code.name() + '"');
+        }
+    }
 
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
@@ -313,7 +328,7 @@ final class BackupCommand implements Callable<Integer> {
                     + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY,"
                     + " or pass --key-file");
         }
-        return new IOException("the server at " + address + " refused: " + body);
+        return new RefusedException(address, body);
     }
 
     /**
@@ -339,9 +354,27 @@ final class BackupCommand implements Callable<Integer> {
                 throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
                         + expectedDataFolder.get() + SERVER_OPTION_HINT);
             }
-            return written.isPartOfCluster() ? downloadCluster(config, address) : backUpFolder(backup);
+            return written.isPartOfCluster() && !appliedOnly
+                    ? downloadClusterOrKeepPart(config, address, backup)
+                    : backUpFolder(backup);
         } finally {
             deleteFolderAndEmptyParent(backup);
+        }
+    }
+
+    /** During an outage of another group, the backup of one group is better than none, but the command fails. */
+    private int downloadClusterOrKeepPart(SynapConfig config, ServerAddress address, Path part)
+            throws IOException, InterruptedException {
+        try {
+            return downloadCluster(config, address);
+        } catch (RefusedException e) {
+            int exitCode = backUpFolder(part);
+            // A replica or a standalone copy of one group has no other data.
+            if (e.is(ErrorCode.NOT_SUPPORTED)) {
+                return exitCode;
+            }
+            spec.commandLine().getErr().println("synap: the other shard groups are missing; " + e.getMessage());
+            return ServerExitCodes.FAILED;
         }
     }
 

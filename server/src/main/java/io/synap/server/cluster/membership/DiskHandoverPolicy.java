@@ -53,8 +53,7 @@ final class DiskHandoverPolicy {
     /**
      * Whether a voter has the disk space to take over.
      *
-     * @param logSpaceBytes its free space; empty if its version reports only {@code isBelowReserve}, which is also set for a
-     *     full disk
+     * @param logSpaceBytes its free space; empty if it is unknown, and {@code isBelowReserve} then decides
      * @param refusedBytes the size of a write that the leader has refused for lack of space; 0 for none
      */
     static boolean hasSpaceToLead(

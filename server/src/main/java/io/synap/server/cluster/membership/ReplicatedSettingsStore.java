@@ -22,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -73,6 +74,11 @@ public final class ReplicatedSettingsStore {
             }
         });
         liveSettings.setReplicator(changes -> {
+            // An isolated copy of another group must not change the settings of its original's group 1.
+            if (node.groups().recognition().isCopy() && !sync.isFirstGroup()) {
+                liveSettings.applyLocally(changes);
+                return CompletableFuture.completedFuture(null);
+            }
             long beginNanos = node.scheduler().nanoTime();
             // The settings do not know their request, so this job reports its own outcome.
             RequestEffects effects = new RequestEffects();

@@ -43,8 +43,7 @@ public record PermissionGrant(
             PermissionDomain.PUBSUB, Permission.WATCH);
 
     public PermissionGrant {
-        // READ and ADMIN imply INSPECT and WATCH. Drop a redundant one, because storing it would require a higher data
-        // format version (feature level).
+        // READ and ADMIN imply INSPECT and WATCH. A redundant one is dropped, so that equal grants have one form.
         boolean impliesRead = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
         permissions = permissions.stream()
                 .filter(permission -> !impliesRead || !permission.isPartOfRead())
@@ -143,7 +142,7 @@ public record PermissionGrant(
             if (domain != PermissionDomain.QUEUE) {
                 domainPermissions.remove(Permission.INSPECT);
             }
-            // Naming SESSIONS would need a higher feature level than the wildcard does.
+            // A wildcard includes SESSIONS only as a part of full access, which the remainder no longer has.
             boolean isOmitted =
                     removed.contains(domain) || (domain == PermissionDomain.SESSIONS && resource.equals(ALL));
             if (!isOmitted && !domainPermissions.isEmpty()) {

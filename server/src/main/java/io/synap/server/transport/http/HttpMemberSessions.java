@@ -91,8 +91,7 @@ final class HttpMemberSessions {
         if (token == null) {
             return false;
         }
-        // Ignores a heartbeat header on a client's request. A member of an earlier version would forward a forged one
-        // together with its valid token.
+        // Ignores a heartbeat header on a client's request, so that a forged one cannot borrow a member's token.
         boolean isForClient = request.getHeader(HeaderNames.FORWARDED_FOR) != null;
         String heartbeat = isForClient ? null : request.getHeader(HeaderNames.MEMBER_HEARTBEAT);
         if (heartbeat != null && leadership.isValidToken(token)) {

@@ -48,10 +48,7 @@ final class MemberLinkHandshake {
         });
     }
 
-    /**
-     * Builds this node's own request to the leader. An older leader that does not know the extra headers treats it as a
-     * health check.
-     */
+    /** Builds this node's own request to the leader: a health check, to which the caller adds its headers. */
     static RequestOptions requestTo(Server leader, PeerTls tls) {
         ClientSSLOptions sslOptions = tls.clientOptions();
         return new RequestOptions()

@@ -53,8 +53,8 @@ public final class ShardGroupConnector {
     /** The kind of peer that has opened a link. */
     public enum Mode {
         /**
-         * A node of another shard group whose link does not survive a failover. It is the default if the handshake
-         * names no mode.
+         * A node of another shard group that does not serve its own clients, so its link does not survive a failover.
+         * The handshake has this name, or names no mode.
          */
         LEGACY,
         /** A node of another shard group whose link survives a failover. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param waitedMillis how long ago the client sent the request
  * @param subscription the name of the subscription that the request opens; empty if it opens none
  * @param retry whether an earlier attempt was in flight on a leader that was lost; encoded as a plus sign before
- *     the number, which earlier versions accept
+ *     the number
  * @param progress where the subscription resumes; null for a first request
  * @param subscribedNames the names in the request to which the client is subscribed on the forwarding node, in
  *     hexadecimal
@@ -112,8 +112,7 @@ record ForwardedRequestHeader(
 
     /**
      * Encodes the header as {@code [+]number shards reopenedShards waitedMillis subscription}. If there is progress or
-     * a subscribed name, three lines precede that: an empty one, the progress, and the names. Those lines are not sent
-     * to earlier versions.
+     * a subscribed name, three lines precede that: an empty one, the progress, and the names.
      */
     String text() {
         String prefix = progress == null && subscribedNames.isEmpty()

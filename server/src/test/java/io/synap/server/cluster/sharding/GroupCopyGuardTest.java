@@ -10,6 +10,7 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.Eventually;
+import io.synap.server.cli.RootCliCommand;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.grid.SignedGrid;
 import io.synap.server.lifecycle.InMemoryGrid;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** A backup of one of two running groups is started as a third server, which has other addresses but the same grid. */
 @Timeout(120)
@@ -143,7 +145,9 @@ class GroupCopyGuardTest {
                 ShardGroupNameClient.find(raftClient, ClusterTopology.parseMembers(groups.nodeEntry(1)));
 
         assertThatThrownBy(() -> registry.register("east", groups.node(COPY))).hasMessageContaining("copy of");
-        groups.call(COPY, "CONFIG", "SET", "timeout", "700");
+        assertThat(groups.call(COPY, "CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
+        assertThat(groups.call(COPY, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
+        assertThat(backUpCopy()).as("the exit code of a member that lacks a group").isOne();
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isNotEqualTo(List.of("timeout", "700"));
         assertThat(groups.post(COPY, "/cluster/rebalance", "{}")).contains("copy of");
         assertThat(groups.post(COPY, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(COPY) + "\"}"))
@@ -217,6 +221,16 @@ class GroupCopyGuardTest {
 
         assertThat(groups.call(COPY, "GET", "second")).isEqualTo("live");
         assertRefused("first", "copy of shard group 2");
+        assertThat(backUpCopy()).isZero();
+    }
+
+    /** Runs {@code synap backup}, which must keep the copy's own group, and returns its exit code. */
+    private int backUpCopy() {
+        Path target = folder.resolve("backup-of-copy");
+        int exitCode = new CommandLine(new RootCliCommand())
+                .execute("backup", target.toString(), "--server=127.0.0.1:" + groups.httpPort(COPY));
+        assertThat(target.resolve("MANIFEST")).exists();
+        return exitCode;
     }
 
     @Test
