@@ -480,12 +480,13 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     /** Whether a client that has lent its access is still valid, and may read an object. */
     public boolean mayRead(Grantor grantor, PermissionDomain domain, String name) {
         AccountDirectory snapshot = directory;
-        EffectivePermissions permissions = grantor.equals(Grantor.GUEST)
+        EffectivePermissions permissions = grantor.account().equals(Grantor.GUEST.account())
                 ? guestPermissions(snapshot)
                 : issuers.permissionsOf(grantor, snapshot, clock.millis());
         return permissions != null
                 && permissions.allows(domain, Permission.READ, name.getBytes(StandardCharsets.UTF_8))
-                && snapshot.lastRevocationMillis(grantor.revocation()) <= grantor.revokedMs();
+                && (grantor.expiresMs() == 0 || clock.millis() < grantor.expiresMs())
+                && !snapshot.isDisconnected(grantor);
     }
 
     /** The lifetime of a token if the client does not choose one. */

@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.extension.command.Grantor;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.control.account.AccountStore.Stored;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,6 +129,26 @@ public final class AccountDirectory {
     long lastRevocationMillis(String recordName) {
         TokenRevocation last = revocations.get(recordName);
         return last == null ? 0 : last.issuedUntilMillis();
+    }
+
+    /** Counts the unexpired revocations with these names. */
+    long countRevocations(Predicate<String> isCounted, long nowMillis) {
+        return revocations.entrySet().stream()
+                .filter(entry -> entry.getValue().expiresMillis() > nowMillis && isCounted.test(entry.getKey()))
+                .count();
+    }
+
+    /** Whether a grantor was disconnected after it has lent its access, or a deleted record may have said so. */
+    boolean isDisconnected(Grantor grantor) {
+        if (grantor.revocation().isEmpty()) {
+            return false;
+        }
+        TokenRevocation last = revocations.get(grantor.revocation());
+        if (last != null) {
+            return last.issuedUntilMillis() > grantor.revokedMs();
+        }
+        long mark = lastRevocationMillis(TokenRevocation.markName(grantor.revocation()));
+        return mark > grantor.revokedMs() && mark + IssuerClockSkew.MILLIS_MAX >= grantor.issuedMs();
     }
 
     private void addRecord(String recordName, Stored stored) {

@@ -7,6 +7,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.TokenClaims;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /** An authenticated client or a guest. Its permissions reflect account changes immediately. Thread-safe. */
 final class AccountIdentity implements ClientIdentity {
+    /**
+     * How long lent access outlasts a token whose issuer is no account. Such an issuer does not tell the server when it
+     * removes a user.
+     */
+    private static final Duration LENT_ACCESS_TTL = Duration.ofDays(30);
+
     /**
      * The fixed attributes of a client.
      *
@@ -63,8 +70,8 @@ final class AccountIdentity implements ClientIdentity {
     /** The name of the record that would revoke the token; null for an account, which no backend can disconnect. */
     private final @Nullable String revocationRecord;
 
-    /** The name of the record that a logout writes; null without a token. */
-    private final @Nullable String logoutRecord;
+    /** Null without a token. */
+    private final @Nullable LogoutRecords logoutRecords;
 
     private volatile @Nullable CachedPermissions cachedPermissions;
 
@@ -91,7 +98,7 @@ final class AccountIdentity implements ClientIdentity {
         revocationRecord = token == null || client.hasAccount()
                 ? null
                 : TokenRevocation.recordName(token.issuer(), token.subject());
-        logoutRecord = token == null ? null : TokenRevocation.logoutRecordName(token);
+        logoutRecords = token == null ? null : new LogoutRecords(token, directories.get());
     }
 
     Client client() {
@@ -116,23 +123,27 @@ final class AccountIdentity implements ClientIdentity {
 
     @Override
     public Grantor grantor() {
-        if (client.issuer().equals(TokenIssuers.GUEST)) {
-            return Grantor.GUEST;
-        }
         AccountDirectory directory = directories.get();
         TokenClaims token = token();
-        String account = TokenIssuers.accountOf(token == null ? client.issuer() : token.issuer());
+        String issuer = token == null ? client.issuer() : token.issuer();
+        String account = issuer.equals(TokenIssuers.GUEST) ? Grantor.GUEST.account() : TokenIssuers.accountOf(issuer);
         User user = directory.user(account);
         long createdMillis = user == null ? 0 : user.createdMillis();
-        return revocationRecord == null
-                ? Grantor.ofAccount(account, createdMillis)
-                : new Grantor(
-                        account, createdMillis, revocationRecord, directory.lastRevocationMillis(revocationRecord));
+        if (token == null || revocationRecord == null) {
+            return Grantor.ofAccount(account, createdMillis);
+        }
+        return new Grantor(
+                account,
+                createdMillis,
+                revocationRecord,
+                directory.lastRevocationMillis(revocationRecord),
+                Math.min(token.issuedMillis(), clock.millis()),
+                account.isEmpty() ? token.expiresMillis() + LENT_ACCESS_TTL.toMillis() : 0);
     }
 
     @Override
     public boolean isTokenRevoked() {
-        if (logoutRecord != null && directories.get().revocation(logoutRecord) != null) {
+        if (logoutRecords != null && logoutRecords.isLoggedOut(directories.get())) {
             return true;
         }
         TokenRevocation revocation =

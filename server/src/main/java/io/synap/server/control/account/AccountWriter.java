@@ -44,12 +44,10 @@ public final class AccountWriter {
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int QUEUED_CHANGES_MAX = 1_000;
 
-    /** The limit for disconnected users, and separately for logouts. */
+    /** The limit for disconnected users. */
     private static final int REVOCATIONS_MAX = 10_000;
 
-    private static final int LOGOUTS_PER_USER_MAX = 500;
-
-    /** Expired revocations of users stay, because they also end what those users have shared before. */
+    /** Expired revocations of users stay, because they tell more exactly than a mark whose lent access has ended. */
     static final int EXPIRED_REVOCATIONS_MAX = 1_000;
 
     /** The attempt limit for a change that conflicts with those of other shard groups. */
@@ -302,7 +300,7 @@ public final class AccountWriter {
      */
     CompletionStage<Void> revokeTokens(Author author, String issuer, String subject, long ttlSeconds) {
         String recordName = TokenRevocation.recordName(issuer, subject);
-        return enqueue(() -> deleteExpiredRevocations(Predicate.not(TokenRevocation::isLogout), EXPIRED_REVOCATIONS_MAX)
+        return enqueue(() -> deleteExpiredRevocations(TokenRevocation::isDisconnect, EXPIRED_REVOCATIONS_MAX)
                 .thenCompose(_ -> writeRevocation(author.effects(), recordName, issuer, ttlSeconds))
                 .thenRun(() -> writeAuditEvent(author, "token.revoked", Map.of("subject", subject))));
     }
@@ -312,7 +310,7 @@ public final class AccountWriter {
         AccountDirectory directory = authenticator.directory();
         TokenRevocation last = directory.revocation(recordName);
         if ((last == null || last.expiresMillis() <= clock.millis())
-                && countUnexpiredRevocations(Predicate.not(TokenRevocation::isLogout)) >= REVOCATIONS_MAX) {
+                && directory.countRevocations(TokenRevocation::isDisconnect, clock.millis()) >= REVOCATIONS_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the tokens of " + REVOCATIONS_MAX
@@ -330,7 +328,7 @@ public final class AccountWriter {
         return storeOrForward(effects, recordName, AccountJson.encode(new TokenRevocation(now, skew, expires)));
     }
 
-    /** Revokes one token. */
+    /** Revokes one token, and at a quota also the earlier tokens of its user. */
     CompletionStage<Void> logOut(Author author, TokenClaims token) {
         return enqueue(() -> deleteExpiredRevocations(TokenRevocation::isLogout, 0)
                 .thenCompose(_ -> writeLogout(author.effects(), token))
@@ -338,28 +336,12 @@ public final class AccountWriter {
     }
 
     private CompletionStage<Void> writeLogout(RequestEffects effects, TokenClaims token) {
-        String userPrefix = TokenRevocation.logoutPrefix(token);
-        if (countUnexpiredRevocations(TokenRevocation::isLogout) >= REVOCATIONS_MAX
-                || countUnexpiredRevocations(name -> name.startsWith(userPrefix)) >= LOGOUTS_PER_USER_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "the token stays valid, because the server keeps at most " + LOGOUTS_PER_USER_MAX
-                            + " logouts of a user and " + REVOCATIONS_MAX + " in all until their tokens expire");
-        }
-        // The record must also outlast the token on a member whose clock is behind.
-        long expires = token.acceptedUntilMillis() + TimeUnit.SECONDS.toMillis(JwtCodec.SKEW_SECONDS_MAX);
-        return storeOrForward(
-                effects,
-                TokenRevocation.logoutRecordName(token),
-                AccountJson.encode(new TokenRevocation(clock.millis(), 0, expires)));
-    }
-
-    private long countUnexpiredRevocations(Predicate<String> isCounted) {
-        long now = clock.millis();
-        return authenticator.directory().revocations().entrySet().stream()
-                .filter(entry ->
-                        isCounted.test(entry.getKey()) && entry.getValue().expiresMillis() > now)
-                .count();
+        AccountDirectory directory = authenticator.directory();
+        LogoutRecords records = new LogoutRecords(token, directory);
+        String recordName = records.chooseRecord(directory, clock.millis());
+        long ttlMillisMax = TimeUnit.SECONDS.toMillis(authenticator.jwtCodec().ttlSecondsMax());
+        TokenRevocation content = records.contentOf(recordName, directory, ttlMillisMax);
+        return storeOrForward(effects, recordName, AccountJson.encode(content));
     }
 
     /**
@@ -379,9 +361,22 @@ public final class AccountWriter {
                 .toList();
         CompletionStage<Void> deleted = CompletableFuture.completedStage(null);
         for (String recordName : expired) {
-            deleted = deleted.thenCompose(_ -> deleteRecord(RequestEffects.NONE, recordName));
+            deleted = deleted.thenCompose(_ -> raiseMark(recordName))
+                    .thenCompose(_ -> deleteRecord(RequestEffects.NONE, recordName));
         }
         return deleted;
+    }
+
+    /** Stores the time of a disconnect in its high-water mark, so that the access that it has ended stays ended. */
+    private CompletionStage<Void> raiseMark(String recordName) {
+        if (!TokenRevocation.isDisconnect(recordName)) {
+            return CompletableFuture.completedStage(null);
+        }
+        AccountDirectory directory = authenticator.directory();
+        String markName = TokenRevocation.markName(recordName);
+        long millis = Math.max(directory.lastRevocationMillis(recordName), directory.lastRevocationMillis(markName));
+        TokenRevocation mark = new TokenRevocation(millis, 0, Long.MAX_VALUE);
+        return storeOrForward(RequestEffects.NONE, markName, AccountJson.encode(mark));
     }
 
     /** Creates or replaces a role. */

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAccumulator;
  * such difference. It never decreases, because that would make revoked tokens valid again.
  */
 final class IssuerClockSkew {
-    private static final long MILLIS_MAX = TimeUnit.SECONDS.toMillis(JwtCodec.SKEW_SECONDS_MAX);
+    static final long MILLIS_MAX = TimeUnit.SECONDS.toMillis(JwtCodec.SKEW_SECONDS_MAX);
 
     private final LongAccumulator provider = new LongAccumulator(Math::max, 0);
     private final LongAccumulator backends = new LongAccumulator(Math::max, 0);

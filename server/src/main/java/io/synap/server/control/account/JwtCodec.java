@@ -133,15 +133,16 @@ public final class JwtCodec {
         JsonObject claims = new JsonObject()
                 .put(SUBJECT, subject)
                 .put(ISSUED, nowSeconds())
+                .put(ISSUED_MILLIS, clock.millis())
                 .put(EXPIRES, nowSeconds() + ttlSeconds);
         if (!issuer.isEmpty()) {
             claims.put(ISSUER, issuer);
         }
         if (grants.isEmpty()) {
-            // Otherwise two logins within a second would get the same token, and one logout would end both.
+            // Otherwise two logins within a millisecond would get the same token, and one logout would end both.
             claims.put(UNIQUE_ID, UUID.randomUUID().toString());
         } else {
-            claims.put(GRANTS, AccountJson.grants(grants)).put(ISSUED_MILLIS, clock.millis());
+            claims.put(GRANTS, AccountJson.grants(grants));
             if (lastRevocationMillis != 0) {
                 claims.put(LAST_REVOCATION_MILLIS, lastRevocationMillis);
             }

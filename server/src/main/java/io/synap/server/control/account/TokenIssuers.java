@@ -66,6 +66,22 @@ final class TokenIssuers {
         return issuer.split("/", PARTS).length == PARTS ? displayName(issuer) : "";
     }
 
+    /** Like {@link #displayName}, but the key of a user yields that user, who can create any number of keys. */
+    static String ownerOf(String issuer, AccountDirectory directory) {
+        String account = accountOf(issuer);
+        if (account.isEmpty()) {
+            // No user has a colon in its name.
+            return ":" + issuer;
+        }
+        ApiKey key = keyOf(issuer, directory);
+        return key == null || key.user().isEmpty() ? account : key.user();
+    }
+
+    private static @Nullable ApiKey keyOf(String issuer, AccountDirectory directory) {
+        String[] parts = issuer.split("/", PARTS);
+        return parts.length == PARTS && parts[0].equals(KEY) ? directory.key(parts[2]) : null;
+    }
+
     /**
      * The permissions of a grantor's account; null if it is no longer valid. Unlike a token, a grantor outlasts a change
      * of its password.
@@ -97,8 +113,7 @@ final class TokenIssuers {
      * not an expiring key.
      */
     static long expiresMillis(String issuer, AccountDirectory directory) {
-        String[] parts = issuer.split("/", PARTS);
-        ApiKey key = parts.length == PARTS && parts[0].equals(KEY) ? directory.key(parts[2]) : null;
+        ApiKey key = keyOf(issuer, directory);
         return key == null || key.expiresMillis() == 0 ? Long.MAX_VALUE : key.expiresMillis();
     }
 

@@ -3,7 +3,9 @@ package io.synap.server.control.account;
 import io.synap.server.core.security.TokenClaims;
 
 /**
- * Revokes the tokens that one issuer has issued for one user, or one token after a logout. Immutable. Times are epoch milliseconds.
+ * Revokes the tokens that one issuer has issued for one user. Immutable. Times are epoch milliseconds.
+ *
+ * <p>{@link LogoutRecords} and the {@linkplain #markName high-water marks} are stored in the same form.
  *
  * @param issuedUntilMillis the time of the revocation; later tokens stay valid
  * @param skewMillis the {@link IssuerClockSkew} on the node that has revoked the tokens
@@ -12,8 +14,12 @@ import io.synap.server.core.security.TokenClaims;
 record TokenRevocation(long issuedUntilMillis, long skewMillis, long expiresMillis) {
     static final String RECORD_PREFIX = "revocation/";
 
-    /** The existence of such a record revokes one token. */
-    private static final String LOGOUT_PREFIX = RECORD_PREFIX + "logout/";
+    static final String LOGOUT_PREFIX = RECORD_PREFIX + "logout/";
+
+    private static final String MARK_PREFIX = RECORD_PREFIX + "deleted/";
+
+    /** The hexadecimal digits of a record's hash that select one of 4,096 marks. */
+    private static final int MARK_DIGITS = 3;
 
     /** The name is a hash, so that its length is bounded. An issuer ID has no control characters. */
     static String recordName(String issuer, String subject) {
@@ -24,13 +30,16 @@ record TokenRevocation(long issuedUntilMillis, long skewMillis, long expiresMill
         return recordName.startsWith(LOGOUT_PREFIX);
     }
 
-    /** The common prefix of the logout records of a token's user. */
-    static String logoutPrefix(TokenClaims token) {
-        return LOGOUT_PREFIX + SecretHashes.fingerprint(token.issuer() + "\n" + token.subject()) + "/";
+    static boolean isDisconnect(String recordName) {
+        return !isLogout(recordName) && !recordName.startsWith(MARK_PREFIX);
     }
 
-    static String logoutRecordName(TokenClaims token) {
-        return logoutPrefix(token) + token.id();
+    /**
+     * Names the high-water mark of a disconnect. A mark never expires, and holds the latest time of the deleted records
+     * whose hashes start alike. With a single mark, a deletion would end the lent access of all users.
+     */
+    static String markName(String recordName) {
+        return MARK_PREFIX + recordName.substring(RECORD_PREFIX.length(), RECORD_PREFIX.length() + MARK_DIGITS);
     }
 
     /** A token whose signer knew this revocation is later than it, whatever the clocks say. */

@@ -28,13 +28,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -320,7 +318,7 @@ class TokenRenewalTest {
 
         assertThat(shortened.path("code").asText()).isEqualTo("INVALID_ARGUMENT");
         assertThat(server.accounts().directory().revocations().entrySet())
-                .filteredOn(record -> !TokenRevocation.isLogout(record.getKey()))
+                .filteredOn(record -> TokenRevocation.isDisconnect(record.getKey()))
                 .map(record -> record.getValue())
                 .extracting(each -> Duration.ofMillis(each.expiresMillis() - each.issuedUntilMillis()))
                 .containsOnly(Duration.ofDays(1).plusSeconds(60));
@@ -336,30 +334,6 @@ class TokenRenewalTest {
                 .isTrue();
 
         assertNext(tab, "closed", "4401");
-    }
-
-    @Test
-    void logoutsOfOneUserAreBoundedAndDeletedAfterTheirTokensExpire() {
-        try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            Consumer<String> logOut = user -> {
-                lab.clock.advance(Duration.ofMillis(1));
-                var token = Objects.requireNonNull(
-                        lab.bearer(lab.tokenFor(user, 600), "").token());
-                lab.accounts
-                        .writer()
-                        .logOut(AccountFixture.TEST, token)
-                        .toCompletableFuture()
-                        .join();
-            };
-            Collections.nCopies(500, "busy").forEach(logOut);
-
-            assertThatThrownBy(() -> logOut.accept("busy")).hasMessageContaining("the token stays valid");
-            logOut.accept("other");
-            lab.clock.advance(Duration.ofMinutes(12));
-            logOut.accept("busy");
-
-            assertThat(lab.accounts.directory().revocations()).hasSize(500);
-        }
     }
 
     @Test
@@ -398,9 +372,10 @@ class TokenRenewalTest {
                 lab.clock.advance(Duration.ofMinutes(2));
             }
 
-            assertThat(lab.accounts.directory().revocations())
+            assertThat(lab.accounts.directory().revocations().keySet())
+                    .filteredOn(TokenRevocation::isDisconnect)
                     .hasSize(revocations - 1)
-                    .doesNotContainKey(TokenRevocation.recordName("", "user-0"));
+                    .doesNotContain(TokenRevocation.recordName("", "user-0"));
             assertThat(lab.accounts.mayRead(disconnected, PermissionDomain.LOGS, "shop"))
                     .isFalse();
             assertThat(bystander.permissions()).isSameAs(compiled);
