@@ -64,7 +64,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Background work follows the node's role:
  *
  * <ul>
- *   <li>{@link #start} runs on a primary. It starts the worker, the disk quota, analyses, sources and the index.
+ *   <li>{@link #start} runs on a primary. It starts the worker, the disk quota, analyses, sources and the index, and
+ *       rolls back interrupted uploads.
  *   <li>{@link #stop} stops all of these except the index. The service can be started again.
  *   <li>{@link #standBy} starts only the index.
  *   <li>{@link #close} closes the index, semantic search and knowledge suggestions.
@@ -190,6 +191,7 @@ public final class LogAnalysisService implements ExtensionService {
             quota = new LogHistoryQuota(store);
             quota.start();
         }
+        files.start();
         analyses.start();
         sources.startAll();
         index.start();

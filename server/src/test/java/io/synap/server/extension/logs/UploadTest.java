@@ -96,6 +96,19 @@ class UploadTest {
     }
 
     @Test
+    void startRemovesTheLinesOfAnUploadThatACrashHasInterrupted() {
+        server.post(files + "?wait=true", "kept").ok();
+        String file =
+                server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
+        UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, true);
+        server.store().metadata().put(UploadedFileMetadata.KIND, id, file, interrupted);
+
+        server.extensions().analysis().start();
+
+        Eventually.until(() -> records() == 1);
+    }
+
+    @Test
     void uploadInterruptedByServerStopIsReportedAsFailed() {
         server.store()
                 .metadata()

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * input room (a stream), from which a background worker mines patterns and writes searchable records. Thread-safe.
  *
  * <p>A request stores all its files or none. After a failure, a purge follows their lines in the input. If the purge
- * cannot be appended, as after a crash, the next upload appends it first. So a retry never doubles a line.
+ * cannot be appended, as after a crash, the next start or upload appends it. So a retry never doubles a line.
  */
 public final class FileUploadCommands {
     /** Selects the route's own HTTP success status. */
@@ -102,6 +102,22 @@ public final class FileUploadCommands {
      */
     public void addRemovalListener(Consumer<UploadedFileMetadata> listener) {
         removalListeners.add(listener);
+    }
+
+    /** Removes the lines of the uploads that a crash or a failover has interrupted. Call on becoming the primary. */
+    public void start() {
+        metadata.runExclusively(() -> {
+            for (UploadedFileMetadata file : metadata.list(UploadedFileMetadata.KIND)) {
+                try {
+                    if (isAbandoned(file) && metadata.isPresent(file.project())) {
+                        rollBackAbandoned(file);
+                    }
+                } catch (SynapClientException | SynapException e) {
+                    // The project's next upload tries again.
+                    LOG.warn("the interrupted upload {} cannot be removed: {}", file.id(), e.getMessage());
+                }
+            }
+        });
     }
 
     /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */
