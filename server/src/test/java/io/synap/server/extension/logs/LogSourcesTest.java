@@ -24,6 +24,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -261,6 +262,34 @@ class LogSourcesTest {
         server.post(path("/s/start"), "").ok();
 
         awaitBodies("one", "two", "three");
+    }
+
+    @Test
+    void restartedFileSourceResumesInAFileThatNewerOnesHaveDisplaced() throws IOException {
+        Path folder = Files.createDirectory(server.folder().resolve(project));
+        Path old = Files.writeString(folder.resolve("old.log"), "one\n");
+        Files.setLastModifiedTime(old, FileTime.fromMillis(1));
+        create("'id':'s','type':'file','path':'" + folder + "/*.log'").ok();
+        awaitBodies("one");
+        // With more than 200 open files, the source closes the displaced one at once.
+        for (int file = 1; file <= 200; file++) {
+            Path other = Files.writeString(folder.resolve(file + ".tmp"), "other\n");
+            Files.setLastModifiedTime(other, FileTime.fromMillis(1000L * file));
+            Files.move(other, folder.resolve(file + ".log"));
+            int count = 1 + file;
+            if (file % 100 == 0) {
+                until(() -> assertThat(entries()).hasSize(count));
+            }
+        }
+        server.post(path("/s/stop"), "").ok();
+        Files.writeString(old, "two\n", StandardOpenOption.APPEND);
+
+        server.post(path("/s/start"), "").ok();
+
+        until(() -> assertThat(entries())
+                .extracting(ParsedLogEntry::body)
+                .filteredOn(body -> !body.equals("other"))
+                .containsExactly("one", "two"));
     }
 
     @Test

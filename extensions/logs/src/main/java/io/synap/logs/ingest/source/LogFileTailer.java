@@ -49,6 +49,9 @@ final class LogFileTailer implements LogSourceReader {
     /** The most positions remembered for files that newer files displaced from the tailed set. */
     private static final int EVICTED_POSITIONS_MAX = 1_000;
 
+    /** The size limit of those positions, which are stored as one event. The position in a CSV file has its header. */
+    private static final int EVICTED_POSITIONS_BYTES_MAX = 512 << 10;
+
     private static final Logger LOG = LoggerFactory.getLogger(LogFileTailer.class);
     private static final int CHUNK_BYTES = 1 << 20;
     private static final long POLL_INTERVAL_MILLIS_MIN = 100;
@@ -95,8 +98,10 @@ final class LogFileTailer implements LogSourceReader {
     private final List<TailedFile> files = new ArrayList<>();
     /** The positions whose files were rotated or truncated in this step. */
     private final List<FilePosition> rotatedPositions = new ArrayList<>();
-    /** The positions of files displaced by newer ones, by file name, oldest first. Not persisted. */
+    /** The positions of files displaced by newer ones, by file name, oldest first. */
     private final SequencedMap<String, FilePosition> evictedPositions = new LinkedHashMap<>();
+
+    private boolean hasUnstoredEvictedPositions;
 
     /**
      * Rotated files last modified at or before this time are already handled or predate the source, so they are not
@@ -209,6 +214,8 @@ final class LogFileTailer implements LogSourceReader {
             return POLL_INTERVAL_MILLIS_MAX / 2;
         }
         boolean hasMore = readChunksAndCloseFinishedFiles(lines);
+        // The commit drops the positions of closed files, so they must be stored before it.
+        storeEvictedPositions();
         commitIfPositionChanged(lines);
         idleListing =
                 hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
@@ -222,6 +229,11 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private void restoreOrInitializePositions() throws IOException {
+        evictedPositions.clear();
+        hasUnstoredEvictedPositions = false;
+        if (finder.hasGlob()) {
+            sink.displacedPositions().forEach(evicted -> evictedPositions.put(evicted.name(), evicted));
+        }
         String stored = sink.position();
         if (stored.isEmpty()) {
             startFresh();
@@ -489,12 +501,20 @@ final class LogFileTailer implements LogSourceReader {
                 return true;
             }
             if (isFinal) {
+                boolean isEvicted = isEvicted(tailed);
+                if (isEvicted && !tailed.cursor.equals(before)) {
+                    // Only a committed position may be stored, so the next poll closes the file.
+                    continue;
+                }
                 // Advance the watermark past this finished file, so that a later scan for rotated files does not treat
                 // it as unread.
                 finder.listRotated(tailed.name, rotationWatermarkMillis).stream()
                         .filter(info -> info.key().equals(tailed.file.key()))
                         .forEach(this::advanceRotationWatermark);
-                rememberIfEvicted(tailed.filePosition());
+                if (isEvicted) {
+                    evictedPositions.putLast(tailed.name, tailed.filePosition());
+                    hasUnstoredEvictedPositions = true;
+                }
                 files.remove(tailed);
                 tailed.file.close();
             }
@@ -502,19 +522,24 @@ final class LogFileTailer implements LogSourceReader {
         return false;
     }
 
-    /**
-     * Remembers the position of a file that still has its name. Such a file was displaced by newer files, not rotated,
-     * and can become active again.
-     */
-    private void rememberIfEvicted(FilePosition filePosition) throws IOException {
-        if (finder.findByName(filePosition.name())
-                .filter(info -> info.key().equals(filePosition.key()))
-                .isPresent()) {
-            evictedPositions.putLast(filePosition.name(), filePosition);
-            if (evictedPositions.size() > EVICTED_POSITIONS_MAX) {
-                evictedPositions.pollFirstEntry();
-            }
+    /** A file that still has its name was displaced by newer files, not rotated, and can become active again. */
+    private boolean isEvicted(TailedFile tailed) throws IOException {
+        return finder.findByName(tailed.name)
+                .filter(info -> info.key().equals(tailed.file.key()))
+                .isPresent();
+    }
+
+    /** Stores the positions of displaced files if they have changed, without the oldest ones beyond the limits. */
+    private void storeEvictedPositions() {
+        if (!hasUnstoredEvictedPositions) {
+            return;
         }
+        long bytes = SnakeCaseJson.write(evictedPositions.values()).length;
+        while (evictedPositions.size() > EVICTED_POSITIONS_MAX || bytes > EVICTED_POSITIONS_BYTES_MAX) {
+            bytes -= SnakeCaseJson.write(evictedPositions.pollFirstEntry().getValue()).length;
+        }
+        sink.storeDisplacedPositions(List.copyOf(evictedPositions.values()));
+        hasUnstoredEvictedPositions = false;
     }
 
     private void commitIfPositionChanged(LogSourceSink.Batch lines) {

@@ -5,6 +5,8 @@ import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
+import io.synap.logs.store.ProjectMetadataStore;
+import java.util.List;
 
 /** Stores a source's lines and read position in its project. Methods block. Thread-safe. */
 interface LogSourceSink {
@@ -31,9 +33,16 @@ interface LogSourceSink {
     /** The last committed position; empty if nothing has been committed. */
     String position();
 
+    /** The last stored positions of displaced files. */
+    List<LogFileTailer.FilePosition> displacedPositions();
+
+    /** Replaces the positions of displaced files durably. All lines before them must be committed. */
+    void storeDisplacedPositions(List<LogFileTailer.FilePosition> positions);
+
     static LogSourceSink of(LogProjectStore store, LogSourceDefinition source) {
         // The prefix keeps a source from inheriting the position of a deleted source with the same id.
         String positionPrefix = source.createdMillis() + ":";
+        ProjectMetadataStore metadata = store.metadata();
         return new LogSourceSink() {
             @Override
             public Batch newBatch() {
@@ -45,6 +54,22 @@ interface LogSourceSink {
             public String position() {
                 String stored = store.rooms(source.project()).readResumePosition(source.id());
                 return stored.startsWith(positionPrefix) ? stored.substring(positionPrefix.length()) : "";
+            }
+
+            @Override
+            public List<LogFileTailer.FilePosition> displacedPositions() {
+                return metadata.find(DisplacedFilePositions.KIND, source.project(), source.id())
+                        .filter(stored -> stored.sourceCreatedMillis() == source.createdMillis())
+                        .map(DisplacedFilePositions::files)
+                        .orElse(List.of());
+            }
+
+            @Override
+            public void storeDisplacedPositions(List<LogFileTailer.FilePosition> positions) {
+                DisplacedFilePositions item = new DisplacedFilePositions(source.createdMillis(), positions);
+                metadata.addToProject(
+                        source.project(),
+                        () -> metadata.put(DisplacedFilePositions.KIND, source.project(), source.id(), item));
             }
         };
     }

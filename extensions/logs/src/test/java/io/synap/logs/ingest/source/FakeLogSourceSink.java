@@ -34,6 +34,7 @@ final class FakeLogSourceSink implements LogSourceSink {
     Failure next = Failure.NONE;
     boolean backlogFull;
     private String position = "";
+    private List<LogFileTailer.FilePosition> displacedPositions = List.of();
 
     static LogSourceAllowlist allowing(List<Path> folders, List<String> hosts) {
         return new LogSourceAllowlist(new LogAnalysisSettings(
@@ -65,6 +66,16 @@ final class FakeLogSourceSink implements LogSourceSink {
     @Override
     public String position() {
         return position;
+    }
+
+    @Override
+    public List<LogFileTailer.FilePosition> displacedPositions() {
+        return displacedPositions;
+    }
+
+    @Override
+    public void storeDisplacedPositions(List<LogFileTailer.FilePosition> positions) {
+        displacedPositions = positions;
     }
 
     @Override

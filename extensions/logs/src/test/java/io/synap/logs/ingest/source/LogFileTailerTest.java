@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogFileTailerTest {
@@ -379,6 +380,35 @@ class LogFileTailerTest {
         }
         assertThat(project.texts).doesNotHaveDuplicates().hasSize(9 * LogFileFinder.FILES_MAX);
         assertThat(follow().status().reason()).contains("only the newest 100 files");
+    }
+
+    @ParameterizedTest
+    @EnumSource(FakeLogSourceSink.Failure.class)
+    void displacedFileResumesAtItsPositionAfterARestart(FakeLogSourceSink.Failure failure) throws IOException {
+        name = "*.log";
+        append("old.log", "one\ntwo");
+        follow();
+        for (int file = 0; file < LogFileFinder.FILES_MAX; file++) {
+            append(file + ".log", "other\n");
+        }
+        follow();
+        // After the linger time, the tailer commits the unfinished line and closes the file.
+        nowMillis += LogFileTailer.LINGER_MILLIS;
+        project.next = failure;
+        if (failure != FakeLogSourceSink.Failure.NONE) {
+            assertThatThrownBy(this::follow).isInstanceOf(SynapException.class);
+        }
+        for (int poll = 0; poll < 3; poll++) {
+            follow();
+            nowMillis += LogFileTailer.LINGER_MILLIS;
+        }
+        assertThat(network.openFiles).isEqualTo(LogFileFinder.FILES_MAX);
+
+        stop();
+        append("old.log", "three\n");
+        follow();
+
+        assertThat(project.texts).filteredOn(text -> !text.equals("other")).containsExactly("one", "two", "three");
     }
 
     @Test
