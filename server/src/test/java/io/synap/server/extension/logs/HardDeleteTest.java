@@ -145,6 +145,26 @@ final class HardDeleteTest {
     }
 
     @Test
+    void noQueryShowsTheTokensOrFieldValuesOfTheFile() {
+        upload("level=error msg=charged patient=Sancho\n");
+        String file = upload("level=error msg=exported patient=" + SECRET + "\n");
+        List<String> queries = List.of(
+                "/logs",
+                "/search?from=0",
+                "/search/values?from=0&field=attributes.patient",
+                "/loki/api/v1/detected_field/patient/values?query=%7Bsource%3D~%22.%2B%22%7D");
+        for (String query : queries) {
+            Eventually.untilAskingRarely(() -> get(query).toString().contains(SECRET));
+        }
+
+        remove(file);
+
+        for (String query : queries) {
+            assertThat(get(query).toString()).as(query).contains("Sancho").doesNotContainIgnoringCase(SECRET);
+        }
+    }
+
+    @Test
     void editedPatternAndItsCorrectionGoWithTheFile() {
         upload(KEPT);
         String file = upload(WRONG);
