@@ -34,6 +34,8 @@ public final class RequestRecordDescriptors {
             .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only requests from this time on.");
     public static final Field TO =
             string("to", "Only requests before this time.").withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
+    public static final Field BATCH_ID =
+            string("batch_id", "Identifies the batch, so that a retry with the same body stores nothing twice.");
     static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
 
@@ -80,6 +82,7 @@ public final class RequestRecordDescriptors {
     public static final CommandSpec PUSH = PROJECT_COMMANDS
             .write("monitor.push", "Adds records of HTTP requests to a project.")
             .notCallableByName()
+            .takes(optional(BATCH_ID))
             .returns(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),

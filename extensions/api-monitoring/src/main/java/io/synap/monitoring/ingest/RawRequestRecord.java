@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
 
 /** An unvalidated request record, with the validation that all ingest protocols share. Confined to one thread. */
 final class RawRequestRecord {
-    private static final int TEXT_CHARS_MAX = 128;
     private static final Pattern METHOD = Pattern.compile("[A-Za-z_-]{1,20}");
     private static final Duration DURATION_MAX = Duration.ofDays(1);
     private static final Duration AGE_MAX = Duration.ofDays(30);
@@ -84,7 +83,7 @@ final class RawRequestRecord {
     }
 
     private String text(String name) {
-        return TextTruncation.truncate(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
+        return TextTruncation.truncateWithHash(texts.getOrDefault(name, ""), HttpRequestRecord.TEXT_CHARS_MAX);
     }
 
     /** Normalizes a trace or span id. An all-zero id counts as absent. */

@@ -136,7 +136,7 @@ final class RequestIngestBatch {
         RequestDeduplicationWindow.Outcome outcome = append.apply(events);
         counters.addReceived(protocol, outcome.isStored() ? accepted : 0);
         counters.rejected.add(rejected);
-        if (!captures.isEmpty()) {
+        if (outcome.isStored() && !captures.isEmpty()) {
             sink.accept(project, captures);
         }
         long notInMetrics = endTimes.build()

@@ -1,5 +1,7 @@
 package io.synap.monitoring.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.synap.client.room.NewEvent;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -20,12 +22,12 @@ import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
 public final class RequestIngestCommands {
-    private static final String OTLP = "otlp";
-
     private final RequestIngestCounters counters;
     private final LogProjectStore store;
     private final LogLineIngestCommands logIngest;
@@ -63,17 +65,24 @@ public final class RequestIngestCommands {
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {
+        // Equal request records can be different requests, so only the sender can identify a retry.
+        String batchId = request.text(RequestRecordDescriptors.BATCH_ID, "");
         return ExtensionReply.of(receive(
                 request,
                 "http",
+                body -> batchId.isEmpty()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(Sha256.prefix((batchId + Sha256.hex(body)).getBytes(UTF_8))),
                 (body, batch) -> new RequestRecordJsonDecoder(batch, geoLocator, store.nowMillis())
                         .read(IngestTextDecoder.contentType(request), body)));
     }
 
     private ExtensionReply ingestTraces(ExtensionRequest request) throws IOException {
+        // Spans have ids and times, so an equal body is a retry.
         RequestIngestBatch.Receipt receipt = receive(
                 request,
-                OTLP,
+                "otlp",
+                body -> OptionalLong.of(Sha256.prefix(body)),
                 (body, batch) -> new OtlpSpanDecoder(batch, geoLocator, store.nowMillis())
                         .read(OtlpLogsProtocol.exportRequestReader(request, body)));
         String message = receipt.rejected() == 0
@@ -89,7 +98,10 @@ public final class RequestIngestCommands {
     }
 
     private RequestIngestBatch.Receipt receive(
-            ExtensionRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> decoder)
+            ExtensionRequest request,
+            String protocol,
+            Function<byte[], OptionalLong> deduplicationKey,
+            BiConsumer<byte[], RequestIngestBatch> decoder)
             throws IOException {
         String project = logIngest.resolveProject(request);
         geoLocator.refresh();
@@ -99,7 +111,7 @@ public final class RequestIngestCommands {
             byte[] body = logIngest.readBody(request, heap).bytes();
             decoder.accept(body, batch);
             return batch.commit(
-                    events -> append(project, protocol, body, events),
+                    events -> append(project, deduplicationKey.apply(body), events),
                     counters,
                     project,
                     protocol,
@@ -108,11 +120,11 @@ public final class RequestIngestCommands {
         }
     }
 
-    /** Spans have ids and times, so an equal body is a retry. Equal request records can be different requests. */
+    /** @param deduplicationKey equal for the retries of a request; empty if they cannot be recognized */
     private RequestDeduplicationWindow.Outcome append(
-            String project, String protocol, byte[] body, List<NewEvent<byte[]>> events) {
-        if (protocol.equals(OTLP) && !events.isEmpty()) {
-            return deduplication.appendOnce(project, Sha256.prefix(body), events);
+            String project, OptionalLong deduplicationKey, List<NewEvent<byte[]>> events) {
+        if (deduplicationKey.isPresent() && !events.isEmpty()) {
+            return deduplication.appendOnce(project, deduplicationKey.getAsLong(), events);
         }
         return new RequestDeduplicationWindow.Outcome(
                 new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true),

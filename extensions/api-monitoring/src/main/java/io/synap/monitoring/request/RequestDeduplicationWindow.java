@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Stores a repeated OTLP request once, because an exporter retries a request whose reply it has missed. The hash of the
- * body is stored with the records, so the next leader finds it too. Methods block. Thread-safe.
+ * Stores a repeated request once, because a sender retries a request whose reply it has missed. The hash of the
+ * request is stored with the records, so the next leader finds it too. Methods block. Thread-safe.
  */
 public final class RequestDeduplicationWindow {
     private static final int KEYS_MAX = 32_768;

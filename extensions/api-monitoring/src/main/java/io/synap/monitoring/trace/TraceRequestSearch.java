@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.replay.HttpCaptureStore;
 import io.synap.monitoring.request.RequestRecordDecoder;
@@ -13,6 +14,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Scans a project's request records for the ids of a trace, newest first. Confined to one thread. */
@@ -22,6 +24,8 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
     private final RequestRecordStore recordStore;
     private final TraceSearchState searchState;
     private final String project;
+
+    /** The ids in the form in which records store them. */
     private final Set<String> ids;
 
     private From position = From.last();
@@ -30,7 +34,9 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
         this.recordStore = new RequestRecordStore(store, project);
         this.searchState = searchState;
         this.project = project;
-        this.ids = ids;
+        this.ids = ids.stream()
+                .map(id -> TextTruncation.truncateWithHash(id, HttpRequestRecord.TEXT_CHARS_MAX))
+                .collect(Collectors.toSet());
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class EndpointNormalizer {
         }
         String path = substringBefore('#', substringBefore('?', target.substring(start)));
         path = path.indexOf(';') < 0 ? path : SESSION.matcher(path).replaceAll("");
-        return path.isEmpty() ? "/" : TextTruncation.truncate(path, HttpRequestRecord.PATH_CHARS_MAX);
+        return path.isEmpty() ? "/" : TextTruncation.truncateWithHash(path, HttpRequestRecord.PATH_CHARS_MAX);
     }
 
     /**
@@ -46,7 +46,7 @@ public final class EndpointNormalizer {
         if (!template.isEmpty()) {
             int mark = template.indexOf('?');
             Matcher query = mark < 0 ? null : QUERY.matcher(template);
-            return TextTruncation.truncate(
+            return TextTruncation.truncateWithHash(
                     query != null && query.find() ? template.substring(0, query.start()) : template,
                     ENDPOINT_CHARS_MAX);
         }
@@ -55,7 +55,7 @@ public final class EndpointNormalizer {
             String segment = substringBefore(';', segments[i]);
             segments[i] = isId(segment) ? ":id" : segment;
         }
-        return TextTruncation.truncate(String.join("/", segments), ENDPOINT_CHARS_MAX);
+        return TextTruncation.truncateWithHash(String.join("/", segments), ENDPOINT_CHARS_MAX);
     }
 
     private static String substringBefore(char delimiter, String text) {

@@ -41,6 +41,9 @@ public record HttpRequestRecord(
 
     public static final int PATH_CHARS_MAX = 2048;
 
+    /** The length limit of the ids, and of the texts that describe the service and the client. */
+    public static final int TEXT_CHARS_MAX = 128;
+
     /** Creates a record with only the required fields, using the path as the endpoint. */
     public static HttpRequestRecord of(long timeMillis, String method, String path, int status, long durationMicros) {
         return new HttpRequestRecord(

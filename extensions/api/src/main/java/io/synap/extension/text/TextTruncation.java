@@ -3,6 +3,7 @@ package io.synap.extension.text;
 /** Truncates strings. Stateless. */
 public final class TextTruncation {
     private static final int TEXT_BYTES_MAX = 240;
+    private static final int HASH_DIGITS = 16;
 
     private TextTruncation() {}
 
@@ -16,6 +17,18 @@ public final class TextTruncation {
     /** Like {@link #truncate}, but appends an ellipsis if the text was truncated. */
     public static String abridge(String text, int charsMax) {
         return text.length() <= charsMax ? text : truncate(text, charsMax) + "…";
+    }
+
+    /**
+     * Returns at most {@code charsMax} characters, which must be more than 17. A longer text ends with an ellipsis and
+     * 64 bits of its hash, so that different texts stay distinct.
+     */
+    public static String truncateWithHash(String text, int charsMax) {
+        if (text.length() <= charsMax) {
+            return text;
+        }
+        String suffix = "…" + Sha256.hex(text).substring(0, HASH_DIGITS);
+        return truncate(text, charsMax - suffix.length()) + suffix;
     }
 
     /** Abridges the text to one short line, replacing control characters with spaces. */

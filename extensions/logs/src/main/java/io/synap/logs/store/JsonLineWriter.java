@@ -3,6 +3,7 @@ package io.synap.logs.store;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.parse.SwarByteSearch;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,7 +24,7 @@ final class JsonLineWriter {
     private int size;
 
     static String storedName(String name) {
-        return name.substring(0, Math.min(name.length(), NAME_CHARS_MAX));
+        return TextTruncation.truncateWithHash(name, NAME_CHARS_MAX);
     }
 
     /** Writes ASCII as it is. */

@@ -54,6 +54,21 @@ class LongLogLineTest {
     }
 
     @Test
+    void longAttributeNamesWithTheSameStartStayDistinct() {
+        String body = """
+            {"streams":[{"stream":{"app":"till"},"values":[["0","paid",{"NAMEx":"one","NAMEy":"two"}]]}]}""";
+
+        assertThat(post("/loki/api/v1/push", body.replace("NAME", "n".repeat(300)))
+                        .status())
+                .isEqualTo(204);
+
+        assertThat(records(project, 1).getFirst().path("attributes").properties())
+                .filteredOn(attribute -> attribute.getKey().matches("n+…[0-9a-f]{16}"))
+                .map(attribute -> attribute.getValue().asText())
+                .containsExactlyInAnyOrder("one", "two");
+    }
+
+    @Test
     void longElasticsearchDocumentIsStoredInParts() {
         String document = "{\"message\":\"" + LINE + "\"}";
 

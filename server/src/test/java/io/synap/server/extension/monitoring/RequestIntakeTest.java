@@ -21,10 +21,12 @@ import io.synap.server.extension.LogServerFixture;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,6 +122,46 @@ class RequestIntakeTest {
         assertThat(list("").toString())
                 .doesNotContain("eyJ")
                 .contains("\"path\":\"/reset/[secret-1]\"", "/a/{token:.+}", "ann@example.com");
+    }
+
+    @Test
+    void batchThatIsRepeatedWithItsIdIsStoredOnce() {
+        String path = own + "/requests?batch_id=";
+        String captured = with("\"capture\":{\"body\":\"a\"}");
+        JsonNode first = server.post(path + "a", captured).ok();
+
+        assertThat(server.post(path + "a", captured).ok()).isEqualTo(first);
+        assertThat(list("").path("data")).hasSize(1);
+
+        server.post(path + "b", captured).ok();
+        server.post(path + "a", GOOD).ok();
+        push(GOOD);
+        push(GOOD);
+        assertThat(list("").path("data")).hasSize(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"path, 2048", "endpoint, 256", "correlation_id, 128", "service, 128"})
+    void longTextsWithTheSameStartStayDistinctAndAreMarked(String field, int charsMax) {
+        String start = "/ab".repeat(1000);
+        push(Stream.of("x", "y", "x")
+                .map(end -> with("\"%s\":\"%s%s\"".formatted(field, start, end)))
+                .collect(Collectors.joining("\n")));
+
+        assertThat(Set.copyOf(list("").findValuesAsText(field)))
+                .hasSize(2)
+                .allMatch(text -> text.length() == charsMax && text.matches("/ab[/ab]+…[0-9a-f]{16}"));
+    }
+
+    @Test
+    void traceFindsOnlyTheRequestWithItsLongCorrelationId() {
+        String start = project + "-".repeat(150);
+        push(with("\"path\":\"/mine\",\"correlation_id\":\"" + start + "x\"")
+                + with("\"path\":\"/other\",\"correlation_id\":\"" + start + "y\""));
+
+        assertThat(server.get("/api/v1/trace/" + start + "x?project=" + project).ok().toString())
+                .contains("/mine")
+                .doesNotContain("/other");
     }
 
     @Test
