@@ -127,11 +127,13 @@ class RequestIntakeTest {
     @Test
     void batchThatIsRepeatedWithItsIdIsStoredOnce() {
         String path = own + "/requests?batch_id=";
-        String captured = with("\"capture\":{\"body\":\"a\"}");
+        String captured = with("\"status\":500,\"capture\":{\"body\":\"a\"}");
         JsonNode first = server.post(path + "a", captured).ok();
 
         assertThat(server.post(path + "a", captured).ok()).isEqualTo(first);
         assertThat(list("").path("data")).hasSize(1);
+        assertThat(server.get("/api/v1/replay?project=" + project).ok().path("data"))
+                .hasSize(1);
 
         server.post(path + "b", captured).ok();
         server.post(path + "a", GOOD).ok();
