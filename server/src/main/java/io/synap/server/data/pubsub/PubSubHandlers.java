@@ -81,7 +81,10 @@ final class PubSubHandlers {
         }
         byte[] payload = payload(fields, value);
         Map<String, String> metadata = metadata(fields.find(PubSubDescriptors.METADATA), payload.length);
-        PubSubMessage message = pubSub.createMessage(name, payload, value != null && value.isTextual(), metadata);
+        // Bytes and base64 have no JSON type.
+        PubSubMessage message = value == null || value.isBinary()
+                ? pubSub.createMessage(name, payload, metadata)
+                : pubSub.createMessage(name, payload, value.isTextual(), metadata);
         PubSubShardGroupBridge bridge = pubSub.activeBridge();
         // The server's own client ignores the count, so it does not wait for the other groups.
         if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {

@@ -9,6 +9,7 @@ import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.UntypedNumbers;
 import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -129,10 +130,19 @@ public final class EventJsonParser {
             } catch (IllegalArgumentException e) {
                 throw JsonObjectReader.invalid("field 'data_base64' is not base64");
             }
-            addBufferedValue(StreamEventFieldFormat.DATA);
+            addBufferedBytes();
+        } else if (data != null && data.isBinary()) {
+            ValueJsonCodec.read(data, value);
+            addBufferedBytes();
         } else if (data != null) {
             addJsonValue(data.isTextual() ? StreamEventFieldFormat.DATA_TEXT : StreamEventFieldFormat.DATA, data);
         }
+    }
+
+    /** Bytes have no JSON type, so digits that JSON readers would round are marked as text. */
+    private void addBufferedBytes() {
+        boolean isText = UntypedNumbers.needsQuotes(value.address(), value.length());
+        addBufferedValue(isText ? StreamEventFieldFormat.DATA_TEXT : StreamEventFieldFormat.DATA);
     }
 
     private void addMetadata(JsonObjectReader event) {

@@ -102,7 +102,10 @@ final class RespCompatStreamCommands {
                 values.get("MAXLEN"), values.get("MAXBYTES"), values.get("MAXAGE"), null, values.get("MEMORYBYTES"));
     }
 
-    /** SPUBLISH room event data: replies with the event's offset. */
+    /**
+     * SPUBLISH room event data: replies with the event's offset. The data is JSON text, so a long number is not marked
+     * as a string, which SREAD would return in quotes.
+     */
     void publish(RespCommandContext call) {
         call.requirePublish(true);
         streamService.beginAppend(call.checkedName(1), /* create= */ false);
