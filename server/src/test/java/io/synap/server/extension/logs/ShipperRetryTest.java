@@ -84,7 +84,7 @@ class ShipperRetryTest {
     }
 
     @Test
-    void elasticsearchDocumentIsStoredOnceForItsId() {
+    void elasticsearchDocumentIsStoredOnceForItsIdAndContent() {
         post("/_bulk", """
             {'create':{'_index':'shop','_id':'a'}}
             {'n':1}
@@ -99,14 +99,18 @@ class ShipperRetryTest {
             {'index':{'_index':'shop','_id':'b'}}
             {'n':2}
             {'create':{'_index':'shop','_id':'a'}}
+            {'n':1}
+            {'create':{'_index':'shop','_id':'a'}}
             {'n':4}
             {'index':{'_index':'shop','_id':'b'}}
             {'n':5}
             {'create':{'_index':'bank','_id':'a'}}
-            {'n':6}
+            {'n':1}
             """);
 
-        assertThat(stored(6)).map(body -> body.replaceAll("\\D", "")).containsExactly("1", "2", "3", "3", "5", "6");
+        assertThat(stored(7))
+                .map(body -> body.replaceAll("\\D", ""))
+                .containsExactly("1", "2", "3", "3", "4", "5", "1");
     }
 
     @Test

@@ -85,16 +85,15 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     }
 
     /**
-     * Gives a document with an id its deduplication key. The action {@code index} replaces a document, which a log
-     * cannot, so another document with the same id is stored too.
+     * Gives a document with an id its deduplication key. The key includes the content, because the sender gets 201
+     * before duplicates are detected, so another document with the same id must be stored too.
      */
     private static RawLogLine identified(RawLogLine line, @Nullable Action action, LogIngestBatch ingestBatch) {
         if (action == null || action.id().isEmpty()) {
             return line;
         }
-        String document = action.name().equals("create") ? "" : line.text();
-        return line.withDeduplicationKey(ingestBatch.deduplicationKey(
-                action.index().length() + " " + action.id().length() + " " + action.index() + action.id() + document));
+        String name = action.index().length() + " " + action.id().length() + " " + action.index() + action.id();
+        return line.withDeduplicationKey(ingestBatch.deduplicationKey(name + line.text()));
     }
 
     /** Returns the time of a document; 0 if it has none in a usual field, or if it is malformed. */
