@@ -67,7 +67,11 @@ final class LogSourceCliCommands {
         sources.command("start", "Start a source that is stopped, failing or soft-deleted.", PROJECT, ID)
                 .calls("logs.start_source", STATE);
         sources.command("delete", "Stop and delete a source. Its records are retained.", PROJECT, ID)
-                .with(CliParameter.flag("--hard", "hard", "Also delete its read position and counters."))
+                .with(CliParameter.flag(
+                        "--hard",
+                        "hard",
+                        "Also delete its read position and counters. Only retention or 'projects delete --hard'"
+                                + " removes its records."))
                 .calls("logs.delete_source", CliResultPrinter.done("OK"));
         return sources;
     }

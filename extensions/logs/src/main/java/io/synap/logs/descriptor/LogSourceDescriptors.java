@@ -5,6 +5,7 @@ import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
+import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
@@ -26,6 +27,10 @@ public final class LogSourceDescriptors {
             "type",
             "The kind of the source: push, syslog, gelf, file, command or http. All but push need a setting that"
                     + " allows them.");
+    public static final Field HARD = flag(
+            "hard",
+            "Remove the source's definition, position and counters permanently, instead of soft-deleting it. Its"
+                    + " records stay until retention or the hard delete of the project removes them.");
     public static final Field PORT = integer("port", "For syslog and gelf: the port.");
     public static final Field PROTOCOL = string("protocol", "For syslog and gelf: tcp, udp or both.");
     public static final Field PATH = string("path", "For file: the file to follow.");
@@ -99,7 +104,7 @@ public final class LogSourceDescriptors {
             .route(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
     public static final CommandSpec DELETE_SOURCE = ALL.configure(
                     "logs.delete_source", "Stops and deletes a source; its records stay.")
-            .takes(ID, optional(LogCommandFields.HARD))
+            .takes(ID, optional(HARD))
             .returns(LOG_SOURCE_TYPE)
             .route(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"));
 

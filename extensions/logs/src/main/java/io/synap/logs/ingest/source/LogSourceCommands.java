@@ -1,7 +1,6 @@
 package io.synap.logs.ingest.source;
 
 import static io.synap.logs.descriptor.LogCommandFields.DELETED;
-import static io.synap.logs.descriptor.LogCommandFields.HARD;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
 
@@ -63,7 +62,8 @@ public final class LogSourceCommands {
                 request -> toReply(supervisor.startSource(request.project(), request.text(ID))));
         handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
-                request -> toReply(supervisor.delete(request.project(), request.text(ID), request.flag(HARD))));
+                request -> toReply(supervisor.delete(
+                        request.project(), request.text(ID), request.flag(LogSourceDescriptors.HARD))));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
