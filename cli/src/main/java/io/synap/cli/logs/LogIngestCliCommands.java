@@ -19,6 +19,9 @@ import java.io.InputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +45,11 @@ final class LogIngestCliCommands {
     private static final int BATCH_LINES_MAX = 5000;
     private static final int BATCH_CHARS_MAX = 256 << 10;
 
-    /** A longer line is sent as several lines, so that a batch fits into one WebSocket message. */
-    private static final int LINE_CHARS_MAX = 256 << 10;
+    /**
+     * A longer line is sent as several lines. With the lines before it, a batch then fits into a WebSocket message of
+     * 4 MiB.
+     */
+    private static final int LINE_BYTES_MAX = 3 << 20;
 
     private LogIngestCliCommands() {}
 
@@ -135,6 +141,7 @@ final class LogIngestCliCommands {
         InvalidTextCounter invalidText = new InvalidTextCounter();
         LogBatchSender sender = new LogBatchSender(invocation);
         List<String> lines = new ArrayList<>();
+        long splitLines = 0;
         sender.probe();
         try (ProgressBar progress = invocation.output().progress("lines sent", 0)) {
             long chars = 0;
@@ -145,7 +152,11 @@ final class LogIngestCliCommands {
                 if (invalidText.add(text, /* isRest= */ false) && invalidText.lines() == 1) {
                     invocation.output().note(InvalidTextCounter.warning(1, "--encoding"));
                 }
-                for (String part : split(text)) {
+                List<String> parts = split(text);
+                if (parts.size() > 1 && splitLines++ == 0) {
+                    invocation.output().note(splitWarning(input.lineNumber()));
+                }
+                for (String part : parts) {
                     lines.add(part);
                     chars += part.length();
                     // Sends a batch when it is full, or when the next read would block.
@@ -165,6 +176,14 @@ final class LogIngestCliCommands {
         if (invalidText.lines() > 0) {
             totals.put("invalid_text", invalidText.lines());
         }
+        if (splitLines > 0) {
+            totals.put("split", splitLines);
+        }
+        printTotals(invocation, totals);
+        return ExitCodes.OK;
+    }
+
+    private static void printTotals(CliInvocation invocation, Map<String, Long> totals) {
         CliResultBuilder result = new CliResultBuilder();
         totals.forEach(result::number);
         invocation
@@ -176,19 +195,28 @@ final class LogIngestCliCommands {
                                         each.getValue() > 0 || each.getKey().equals("accepted"))
                                 .map(each -> each.getValue() + " " + each.getKey())
                                 .collect(Collectors.joining(", ")));
-        return ExitCodes.OK;
     }
 
-    /** Splits a line into parts of at most {@link #LINE_CHARS_MAX}, without splitting a surrogate pair. */
+    private static String splitWarning(long lineNumber) {
+        return "line " + lineNumber + " has more than " + LINE_BYTES_MAX
+                + " bytes and is sent as several lines; 'logs upload' stores such a line as one";
+    }
+
+    /** Splits a line into parts of at most {@link #LINE_BYTES_MAX} in UTF-8, without splitting a character. */
     private static List<String> split(String line) {
-        List<String> parts = new ArrayList<>();
-        int from = 0;
-        while (line.length() - from > LINE_CHARS_MAX) {
-            int to = line.offsetByCodePoints(from + LINE_CHARS_MAX, -1);
-            parts.add(line.substring(from, to));
-            from = to;
+        // A char takes at most three bytes.
+        if (line.length() <= LINE_BYTES_MAX / 3) {
+            return List.of(line);
         }
-        parts.add(line.substring(from));
+        CharsetEncoder encoder = StandardCharsets.UTF_8.newEncoder();
+        CharBuffer rest = CharBuffer.wrap(line);
+        ByteBuffer part = ByteBuffer.allocate(LINE_BYTES_MAX);
+        List<String> parts = new ArrayList<>();
+        for (boolean hasMore = true; hasMore; ) {
+            int from = rest.position();
+            hasMore = encoder.encode(rest, part.clear(), /* endOfInput= */ true).isOverflow();
+            parts.add(line.substring(from, rest.position()));
+        }
         return parts;
     }
 }

@@ -79,14 +79,31 @@ class CliFailuresTest {
     }
 
     @Test
-    void logsSendCommandSendsAllOfALongLine() {
-        String line = "x".repeat(300_000) + "Quixote";
+    void logsSendCommandSendsALineOfThreeMebibytesWhole() {
+        String before = "€".repeat(262_000);
+        String line = "x".repeat((3 << 20) - 7) + "Quixote";
 
-        assertThat(shell.run("logs send " + project, line + "\n")).endsWith("2 accepted\n");
+        assertThat(shell.run("logs send " + project, before + "\n" + line + "\n"))
+                .endsWith("\n2 accepted\n");
 
-        Eventually.until(() -> shell.run("logs read " + project + " --raw -q", "")
+        awaitText(before + line);
+    }
+
+    @Test
+    void logsSendCommandReportsALineThatItSplitsBetweenCharacters() {
+        String line = "x" + "😀".repeat(1_100_000);
+
+        assertThat(shell.run("logs send " + project, "first\n" + line + "\n"))
+                .contains("line 2 ", "logs upload")
+                .endsWith("3 accepted, 1 split\n");
+
+        awaitText("first" + line);
+    }
+
+    private void awaitText(String joinedBodies) {
+        Eventually.untilAskingRarely(() -> shell.run("logs read " + project + " --raw -q --limit 0", "")
                 .replace("\n", "")
-                .equals(line));
+                .equals(joinedBodies));
     }
 
     @Test
