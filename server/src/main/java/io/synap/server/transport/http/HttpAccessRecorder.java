@@ -27,8 +27,6 @@ final class HttpAccessRecorder {
     private static final CharSequence CORRELATION_ID = HttpHeaders.createOptimized("x-correlation-id");
     private static final CharSequence CAUSATION_ID = HttpHeaders.createOptimized("x-causation-id");
 
-    private static final int ID_CHARS_MAX = 128;
-
     private final AccessRecordSink records;
     private final Set<String> paths;
     private final List<String> prefixes;
@@ -90,13 +88,13 @@ final class HttpAccessRecorder {
                         ? request.method().name()
                         : "_OTHER",
                 endpoint,
-                TextTruncation.truncate(path, HttpRequestRecord.PATH_CHARS_MAX),
+                TextTruncation.truncateWithHash(path, HttpRequestRecord.PATH_CHARS_MAX),
                 "synap",
                 requestBytes,
                 responseBytes,
                 exchange.requestId(),
-                TextTruncation.truncate(header(request, CORRELATION_ID), ID_CHARS_MAX),
-                TextTruncation.truncate(header(request, CAUSATION_ID), ID_CHARS_MAX),
+                TextTruncation.truncateWithHash(header(request, CORRELATION_ID), HttpRequestRecord.TEXT_CHARS_MAX),
+                TextTruncation.truncateWithHash(header(request, CAUSATION_ID), HttpRequestRecord.TEXT_CHARS_MAX),
                 span == null ? traceparent.traceId() : span.context().getTraceId(),
                 span == null ? "" : span.context().getSpanId(),
                 traceparent.parentId(),

@@ -36,10 +36,10 @@ final class HardDeleteTest {
     }
 
     private void remove(String file) {
-        assertThat(send("DELETE", "/files/" + file + "?hard=true", "")
-                        .path("removed")
-                        .asBoolean())
-                .isTrue();
+        // A busy server replies with 202 before the file is removed.
+        Eventually.untilAskingRarely(() -> send("DELETE", "/files/" + file + "?hard=true", "")
+                .path("removed")
+                .asBoolean());
     }
 
     private String patternWith(String word) {
