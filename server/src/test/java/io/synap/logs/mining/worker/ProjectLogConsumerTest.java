@@ -42,12 +42,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers on the rooms of a real server, step by step. The server's own worker does not run. */
 class ProjectLogConsumerTest {
@@ -358,9 +361,80 @@ class ProjectLogConsumerTest {
         finish(consumer);
 
         assertThat(countedByPatterns()).isEqualTo(sent);
-        assertThat(rooms.patterns().map(event -> new String(event.value(), UTF_8)))
-                .hasSize(3)
-                .noneMatch(pattern -> pattern.contains("Zelda"));
+        assertThat(storedPatterns()).hasSize(3).noneMatch(pattern -> pattern.contains("Zelda"));
+    }
+
+    @Test
+    void purgeDuringARemineLeavesThePatternsThatWereLastUsedBeforeTheFile() {
+        IntStream.range(0, 5).forEach(source -> send("source" + source, List.of("cache is full")));
+        finish(consumer(MEMORY));
+        var _ = rooms.records().trim(new Trim.KeepEvents(0));
+        List<String> dormant = storedPatterns();
+        long nextMinute = (System.currentTimeMillis() / 60_000 + 1) * 60_000;
+        // The pattern lists only the first four files.
+        for (int file = 0; file < 6; file++) {
+            RawLineBatch batch = batchOf("file" + file, List.of(RawLogLine.of("patient Zelda was admitted")));
+            var _ = rooms.appendInput(List.of(batch.toEvent().streamId(nextMinute + "-" + file)), false);
+        }
+        IntStream.range(0, 6).forEach(file -> control(MiningControlMessage.PURGE_SOURCE, "file" + file));
+
+        finish(consumer(MEMORY));
+
+        assertThat(storedPatterns()).hasSize(1).isEqualTo(dormant);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void firstOccurrencesDuringARemineAreThoseThatNoRemainingSourceHasSentBefore(boolean hasExpiredRecords) {
+        if (hasExpiredRecords) {
+            send("app", List.of("this line has expired"));
+            finish(consumer(MEMORY));
+            var _ = rooms.records().trim(new Trim.KeepEvents(0));
+        }
+        Random random = new Random(1);
+        Supplier<String> session = () -> "session of " + word(random) + " was opened at the gateway";
+        send("app", Stream.generate(session).limit(50).toList());
+        send("app", List.of("cache is full"));
+        send("failed", List.of("cache is full", "the certificate has been revoked"));
+        finish(consumer(MEMORY));
+
+        control(MiningControlMessage.PURGE_SOURCE, "failed");
+        send("retry", List.of("cache is full", "the certificate has been revoked"));
+        send("retry", List.of(session.get(), "disk controller reset", "disk controller reset"));
+        finish(consumer(MEMORY));
+
+        assertThat(firstOccurrences("retry"))
+                .containsExactly("the certificate has been revoked", "disk controller reset");
+    }
+
+    @Test
+    void knownPatternIsNoFirstOccurrenceAfterARestartDuringARemine() {
+        IntStream.range(0, 20).forEach(_ -> send("app", List.of("disk controller reset")));
+        send("app", List.of("cache is full"));
+        finish(consumer(MEMORY));
+        control(MiningControlMessage.REMINE, "");
+        ProjectLogConsumer first = consumer(MEMORY);
+        assertThat(first.processNextPage()).isTrue();
+        first.commit();
+
+        send("later", List.of("cache is full"));
+        finish(consumer(MEMORY));
+
+        assertThat(firstOccurrences("later")).isEmpty();
+    }
+
+    private List<String> firstOccurrences(String source) {
+        return rooms.records()
+                .events(From.first())
+                .filter(event -> RawLineBatch.sourceOf(event).equals(source))
+                .flatMap(event -> LogRecord.firstOccurrenceIndexes(event).stream()
+                        .sorted()
+                        .map(index -> LogRecord.decode(event).get(index).entry().body()))
+                .toList();
+    }
+
+    private List<String> storedPatterns() {
+        return rooms.patterns().map(event -> new String(event.value(), UTF_8)).toList();
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A project's log patterns (message templates) with their statistics and user edits. It feeds messages to a
@@ -52,6 +53,13 @@ public final class LogPatternRegistry {
     private final List<LogPattern> pendingMerges = new ArrayList<>();
 
     private PatternMiner miner = newMiner();
+
+    /**
+     * A copy of the miner from the start of re-mining. Ids would not suffice to recognize a known pattern, because a
+     * relearned pattern gets its id from its first message. The copy is not stored, and goes before an eviction.
+     */
+    private @Nullable PatternMiner formerMiner;
+
     /**
      * The eviction threshold. It exceeds {@link #bytesMax} only if edited patterns, which are never evicted, nearly
      * fill the limit.
@@ -232,6 +240,34 @@ public final class LogPatternRegistry {
         return lastEntryWasFirstOfPattern;
     }
 
+    /**
+     * Copies the patterns for {@link #addToFormerPatterns}, before re-mining resets them.
+     *
+     * @param purgedSource the patterns of only this source are left out, so that the retry of a failed upload has their
+     *     first occurrences; empty if none
+     */
+    public void keepFormerPatterns(String purgedSource) {
+        PatternMiner copy = new PatternMiner(Long.MAX_VALUE, _ -> {});
+        for (PatternRegistryEntry entry : trackedPatterns.all()) {
+            if (entry.pattern != null
+                    && (entry.isEdited()
+                            || (entry.count() > 0 && !entry.statistics().isOnlyFrom(purgedSource)))) {
+                copy.restore(entry.id, entry.tokenizedTemplate(), entry.pattern.toStored())
+                        .setPinned(entry.isEdited());
+            }
+        }
+        formerMiner = copy;
+    }
+
+    /** Returns whether the entry matches none of the patterns from before re-mining; false if their copy is gone. */
+    public boolean addToFormerPatterns(ParsedLogEntry entry) {
+        return formerMiner != null && formerMiner.addAndCheckIfNew(entry);
+    }
+
+    public void discardFormerPatterns() {
+        formerMiner = null;
+    }
+
     /** Applies the miner's pending merges and returns the pattern's registry entry. */
     private PatternRegistryEntry registerAndApplyPendingMerges(LogPattern pattern) {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(pattern.hash());
@@ -283,7 +319,7 @@ public final class LogPatternRegistry {
     private void compressOrEvictIfFull() {
         while (estimateHeapBytes() > evictAboveBytes) {
             if (!trackedPatterns.closeOldestIfAbove(bytesMax / OPEN_SHARE_UNDER_PRESSURE_DIVISOR)) {
-                evict(bytesMax);
+                evictIfAbove(evictAboveBytes, bytesMax);
             }
         }
     }
@@ -294,6 +330,14 @@ public final class LogPatternRegistry {
             hasOpen = trackedPatterns.closeOldestIfAbove(limit / OPEN_SHARE_UNDER_PRESSURE_DIVISOR);
         }
         if (estimateHeapBytes() > limit) {
+            evictIfAbove(limit, limit);
+        }
+    }
+
+    /** Discards the former patterns, and evicts if that does not suffice. */
+    private void evictIfAbove(long threshold, long limit) {
+        discardFormerPatterns();
+        if (estimateHeapBytes() > threshold) {
             evict(limit);
         }
     }
@@ -428,6 +472,6 @@ public final class LogPatternRegistry {
 
     /** The estimated heap usage. */
     public long estimateHeapBytes() {
-        return FIXED_BYTES + miner.bytes() + trackedPatterns.bytes();
+        return FIXED_BYTES + miner.bytes() + trackedPatterns.bytes() + (formerMiner == null ? 0 : formerMiner.bytes());
     }
 }

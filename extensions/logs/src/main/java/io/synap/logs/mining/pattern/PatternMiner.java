@@ -97,6 +97,14 @@ public final class PatternMiner {
         return add(entry.message(), entry.body(), entry.fields(), entry.level());
     }
 
+    /** Adds an entry, and returns whether it has started a pattern that did not merge into an older one. */
+    boolean addAndCheckIfNew(ParsedLogEntry entry) {
+        long nextNumber = createdCount;
+        boolean isNew = add(entry).number() >= nextNumber;
+        lastMessageTokens().releaseMessage();
+        return isNew;
+    }
+
     LogPattern add(String message, String body, Map<String, String> fields, LogEntryLevel level) {
         LogPattern legacyPattern = legacyPatterns.findIfLikely(message);
         if (legacyPattern != null) {

@@ -48,6 +48,10 @@ final class PatternSources {
         return SmallHashSets.indexOf(hashes, source.hashCode()) >= 0;
     }
 
+    boolean isOnly(String source) {
+        return hashes.length == 1 && lists(source) && !hasUnlisted();
+    }
+
     boolean hasUnlisted() {
         return unlisted != NONE_UNLISTED;
     }

@@ -105,6 +105,10 @@ final class PatternStatistics {
         return sources.lists(source.id()) || (sources.hasUnlisted() && hasReceivedSince(source.firstMillis()));
     }
 
+    boolean isOnlyFrom(String source) {
+        return sources.isOnly(source);
+    }
+
     /** Removes the examples and the values. Returns whether another source has used the pattern, so that it may stay. */
     boolean forget(PurgedSource source) {
         examples.clear();

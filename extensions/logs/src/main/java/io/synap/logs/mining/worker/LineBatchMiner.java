@@ -33,6 +33,7 @@ final class LineBatchMiner {
     private final long receivedMillis;
     private final LogSourceParseState source;
     private final LogPatternRegistry patterns;
+    private final boolean isRemining;
     private final LogAnalysisCounters counters;
 
     LineBatchMiner(
@@ -40,11 +41,13 @@ final class LineBatchMiner {
             long receivedMillis,
             LogSourceParseState source,
             LogPatternRegistry patterns,
+            boolean isRemining,
             LogAnalysisCounters counters) {
         this.batch = batch;
         this.receivedMillis = receivedMillis;
         this.source = source;
         this.patterns = patterns;
+        this.isRemining = isRemining;
         this.counters = counters;
     }
 
@@ -92,7 +95,8 @@ final class LineBatchMiner {
         ParsedLogEntry entry = source.withTime(parsed);
         try {
             LogPatternRegistry.Mined pattern = patterns.add(batch.source(), "", entry, receivedMillis);
-            if (patterns.lastEntryWasFirstOfPattern()) {
+            // Re-mining resets the counts of known patterns.
+            if (patterns.lastEntryWasFirstOfPattern() && (!isRemining || patterns.addToFormerPatterns(entry))) {
                 newPatternIndexes.add(Integer.toString(records.size()));
             }
             records.add(new LogRecord(entry, pattern.id(), pattern.template(), labels));

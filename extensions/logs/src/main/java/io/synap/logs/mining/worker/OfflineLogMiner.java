@@ -60,7 +60,8 @@ public final class OfflineLogMiner {
             String fileId, LogSourceParseState source, List<RawLogLine> lines, Map<IngestProblem, Long> problems) {
         RawLineBatch batch =
                 new RawLineBatch(fileId, zone, "", /* last= */ false, /* fromFile= */ true, problems, lines, formats);
-        LineBatchMiner miner = new LineBatchMiner(batch, nowMillis, source, patterns, counters);
+        LineBatchMiner miner =
+                new LineBatchMiner(batch, nowMillis, source, patterns, /* isRemining= */ false, counters);
         miner.mine();
         source.recordBatch(batch, miner.counts, nowMillis, "");
         return miner.records;

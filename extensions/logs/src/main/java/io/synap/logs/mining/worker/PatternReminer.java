@@ -99,6 +99,13 @@ final class PatternReminer {
 
     /** Starts to re-mine the records before this stream id. Later records are counted as they arrive. */
     void start(String end, boolean resetsCounts) {
+        start(end, resetsCounts, /* purgedSource= */ "");
+    }
+
+    private void start(String end, boolean resetsCounts, String purgedSource) {
+        if (!isRunning()) {
+            patterns.keepFormerPatterns(purgedSource);
+        }
         RoomInfo room = records.info();
         if (resetsCounts || isComplete(room)) {
             patterns.resetForRemining();
@@ -131,10 +138,9 @@ final class PatternReminer {
      */
     void purge(String source, @Nullable LogSourceProgress progress, String beforeId) {
         boolean wasComplete = isComplete(records.info());
-        // During re-mining, the statistics do not show when a pattern was last used.
-        long firstMillis = progress == null || isRunning() ? 0 : progress.firstMillis();
+        long firstMillis = progress == null ? 0 : progress.firstMillis();
         Iterator<List<RoomEvent<byte[]>>> pages = records.events(
-                        progress == null ? From.first() : From.streamId(progress.firstMillis() + "-0"))
+                        progress == null ? From.first() : From.streamId(firstMillis + "-0"))
                 .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
                 .gather(Gatherers.windowFixed(PAGE_EVENTS))
@@ -152,16 +158,17 @@ final class PatternReminer {
         boolean hasExpired = progress == null || subtracted < progress.entries();
         long lastMillis = progress == null ? Long.MAX_VALUE : progress.lastMillis();
         if (isKnown) {
-            purgedPatterns.addAll(patterns.editedPatternsUsedSince(firstMillis));
+            // An edited pattern keeps its template while re-mining has cleared the time of its last use.
+            purgedPatterns.addAll(patterns.editedPatternsUsedSince(isRunning() ? 0 : firstMillis));
         }
         // A repeated request finds nothing, and so does not restart the re-mining for which it waits.
         if (wasComplete && isKnown) {
-            start(beforeId, /* resetsCounts= */ true);
+            start(beforeId, /* resetsCounts= */ true, source);
         } else if (patterns.forget(
                         new PurgedSource(source, isKnown ? firstMillis : Long.MAX_VALUE, lastMillis, hasExpired),
                         beforeChange)
                 || isKnown) {
-            start(beforeId, /* resetsCounts= */ false);
+            start(beforeId, /* resetsCounts= */ false, source);
         }
     }
 
@@ -183,6 +190,7 @@ final class PatternReminer {
         } else if (!mineNextPage()) {
             beforeChange.run();
             offset = -1;
+            patterns.discardFormerPatterns();
             if (nextEndStreamId.isEmpty()) {
                 patterns.removeUnused(purgedPatterns);
                 purgedPatterns.clear();

@@ -289,11 +289,11 @@ final class ProjectLogConsumer {
         long receivedMillis = receivedMillis(event);
         LogSourceParseState source = Objects.requireNonNullElseGet(
                 detachSource(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
-        LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
+        LineBatchMiner miner =
+                new LineBatchMiner(batch, receivedMillis, source, patterns, reminer.isRunning(), counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
-            // Report no first occurrences during re-mining, which resets the counts of known patterns.
-            String newPatternIndexes = reminer.isRunning() ? "" : miner.newPatternIndexes.toString();
+            String newPatternIndexes = miner.newPatternIndexes.toString();
             recordAppender.add(
                     new LogRecordAppender.Batch(
                             batch.source(), event.streamId(), receivedMillis, miner.records, newPatternIndexes),

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -40,6 +41,22 @@ class LogPatternRegistryTest {
             case 4 -> "'\uD83D\0' \uDE00 " + "é".repeat(random.nextInt(3));
             default -> word(random) + " " + word(random);
         };
+    }
+
+    @Test
+    void copyOfTheFormerPatternsIsDiscardedBeforeAPatternIsEvicted() {
+        PatternRegistryFixture project = new PatternRegistryFixture(8 << 20);
+        var _ = project.registry.add("app", "", ParsedLogEntry.unparsed("cache is full"), NOW);
+        // A restored pattern is closed, so compression frees nothing.
+        project.restart();
+        long bytes = project.registry.estimateHeapBytes();
+        project.registry.keepFormerPatterns("");
+
+        project.registry.shrinkTo(bytes);
+
+        assertThat(project.registry.addToFormerPatterns(ParsedLogEntry.unparsed("disk controller reset")))
+                .isFalse();
+        assertThat(project.counts()).containsOnlyKeys("cache is full");
     }
 
     @Test
