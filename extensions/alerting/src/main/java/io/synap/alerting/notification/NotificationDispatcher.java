@@ -178,9 +178,9 @@ public final class NotificationDispatcher {
             try {
                 // The closed worker stays registered meanwhile, so that no other one receives from the queue.
                 worker.closeAndAwait();
-                StorageCalls.runIgnoring(
-                        ErrorCode.QUEUE_NOT_FOUND,
-                        () -> new NotificationQueueRewriter(queues, channel.queueName(), millis).removeLogText());
+                NotificationQueueRewriter rewriter = new NotificationQueueRewriter(
+                        queues, channel.queueName(), depth -> setDepthMax(project, channel.id(), depth), millis);
+                StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, rewriter::removeLogText);
             } finally {
                 synchronized (this) {
                     deliveryWorkers.remove(channel.queueName(), worker);
@@ -188,6 +188,12 @@ public final class NotificationDispatcher {
                 deliveryWorker(project, channel.id()).wake();
             }
         }
+    }
+
+    /** Holds the lock, so that it cannot re-create the queue of a removed channel. */
+    private void setDepthMax(String project, String id, int depthMax) {
+        metadata.runExclusively(() -> metadata.find(NotificationChannel.KIND, project, id)
+                .ifPresent(channel -> configureQueue(channel, depthMax)));
     }
 
     NotificationChannel find(String project, String id) {
@@ -204,11 +210,16 @@ public final class NotificationDispatcher {
     }
 
     void save(NotificationChannel channel) {
+        configureQueue(channel, MESSAGES_MAX);
+        metadata.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
+    }
+
+    private void configureQueue(NotificationChannel channel, int depthMax) {
         Duration backoff = Duration.ofMillis(channel.backoffMs());
         queues.create(
                 channel.queueName(),
                 QueueSettings.none()
-                        .maxDepth(MESSAGES_MAX)
+                        .maxDepth(depthMax)
                         .overflow(Overflow.DROP_OLDEST)
                         .deadLettersMax(MESSAGES_MAX)
                         .deadLetterRetention(Duration.ofDays(14))
@@ -216,7 +227,6 @@ public final class NotificationDispatcher {
                         .dedupWindow(Duration.ofHours(1))
                         .maxDeliveries(channel.attemptsMax())
                         .backoff(backoff, NotificationWorker.BACKOFF_MAX));
-        metadata.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
     }
 
     /** Creates the queue of a channel again if a client has deleted it. */

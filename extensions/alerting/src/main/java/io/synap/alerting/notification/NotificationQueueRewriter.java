@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
@@ -42,12 +43,15 @@ final class NotificationQueueRewriter {
 
     private final BlockingQueues<byte[]> queues;
     private final String queue;
+    private final IntConsumer depthMaxSetter;
     private final long sinceMillis;
 
     /** @param sinceMillis earlier notifications keep their text */
-    NotificationQueueRewriter(BlockingQueues<byte[]> queues, String queue, long sinceMillis) {
+    NotificationQueueRewriter(
+            BlockingQueues<byte[]> queues, String queue, IntConsumer depthMaxSetter, long sinceMillis) {
         this.queues = queues;
         this.queue = queue;
+        this.depthMaxSetter = depthMaxSetter;
         this.sinceMillis = sinceMillis;
     }
 
@@ -63,7 +67,7 @@ final class NotificationQueueRewriter {
                 .flatMap(message -> copy(message).stream())
                 .dropWhile(copy -> !copy.isChanged())
                 .gather(Gatherers.windowFixed(MESSAGES_PER_WRITE))
-                .forEach(this::replaceWaiting);
+                .forEach(copies -> withCapacityFor(copies, () -> replaceWaiting(copies)));
 
         Function<Optional<String>, DeadLetterPage> dead = cursor ->
                 queues.deadLetters().list(queue, DeadLetterFilter.all(), NotificationDispatcher.MESSAGES_MAX, cursor);
@@ -76,7 +80,17 @@ final class NotificationQueueRewriter {
                         .flatMap(letter -> copy(letter).stream())
                         .filter(Copy::isChanged)
                         .gather(Gatherers.windowFixed(MESSAGES_PER_WRITE))
-                        .forEach(copies -> replaceDead(copies, error)));
+                        .forEach(copies -> withCapacityFor(copies, () -> replaceDead(copies, error))));
+    }
+
+    /** Raises the maximum depth during a replacement, because the copies would push the oldest out of a full queue. */
+    private void withCapacityFor(List<Copy> copies, Runnable replacement) {
+        depthMaxSetter.accept(NotificationDispatcher.MESSAGES_MAX + copies.size());
+        try {
+            replacement.run();
+        } finally {
+            depthMaxSetter.accept(NotificationDispatcher.MESSAGES_MAX);
+        }
     }
 
     /** Returns empty if the message was removed meanwhile. */

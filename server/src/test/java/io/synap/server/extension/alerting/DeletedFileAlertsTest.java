@@ -7,12 +7,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.synap.alerting.notification.AlertNotification;
+import io.synap.alerting.notification.AlertTransition;
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.PublishOptions;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
@@ -110,6 +121,37 @@ final class DeletedFileAlertsTest {
         } finally {
             receiver.stop(0);
         }
+    }
+
+    @Test
+    void fullQueueKeepsItsOtherNotifications() {
+        String file = upload(List.of("ERROR export of " + SECRET + " failed"));
+        BlockingQueues<byte[]> queues =
+                SERVER.store().client().queues(Codec.bytes()).blocking();
+        String queue = ReservedNames.PREFIX + "notifications:" + project.id + ":room";
+        PublishOptions later = PublishOptions.none().delay(Duration.ofDays(1));
+        byte[] quoting = notification(CLOCK.instant().plusSeconds(1), SECRET);
+        // The first two become dead letters when the queue overflows.
+        queues.publishAll(queue, Collections.nCopies(2, quoting), later);
+        queues.publishAll(queue, Collections.nCopies(990, notification(Instant.EPOCH, "unrelated")), later);
+        queues.publishAll(queue, Collections.nCopies(10, quoting), later);
+
+        remove(file);
+
+        JsonNode dead = project.get("/channels/room/dead-letters").path("data");
+        assertThat(dead).hasSize(2);
+        assertThat(dead.toString()).doesNotContain(SECRET, "unrelated");
+        Eventually.untilAskingRarely(() -> queues.length(queue) == 990);
+        assertThat(queues.stats(queue).settings().maxDepth()).hasValue(1000);
+    }
+
+    private byte[] notification(Instant time, String example) {
+        List<AlertTransition> alerts = List.of(new AlertTransition("firing", new TreeMap<>(), 1, "", example, 0, null));
+        return SnakeCaseJson.write(new AlertNotification(
+                "n",
+                "alert.firing",
+                time.toString(),
+                new AlertNotification.Data(project.id, "r", "r", "warning", Map.of(), 1, 0, alerts, 0, 0)));
     }
 
     private JsonNode deadLetters() {
