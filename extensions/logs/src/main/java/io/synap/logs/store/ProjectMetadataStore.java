@@ -3,6 +3,7 @@ package io.synap.logs.store;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
+import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ReservedNames;
@@ -10,11 +11,13 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +29,8 @@ public final class ProjectMetadataStore {
 
     /** The item limit. Each item takes a few hundred bytes of heap. */
     public static final int ITEMS_MAX = 100_000;
+
+    private static final int ITEMS_PER_WRITE = 1000;
 
     /**
      * A kind of item. Its key in the room is {@code name/project/id}.
@@ -207,6 +212,31 @@ public final class ProjectMetadataStore {
             updateCache(key, value, table.durable().putAfter(lastStreamId, List.of(row)));
         });
         return after;
+    }
+
+    /**
+     * Replaces the items that exist, by their ids, and returns when they are on disk. Up to {@link #ITEMS_PER_WRITE}
+     * items are replaced atomically.
+     */
+    public synchronized <T> void replaceAll(Kind<T> kind, String project, Map<String, T> valuesById) {
+        refresh();
+        valuesById.entrySet().stream()
+                .map(each -> Map.entry(kind.key(project, each.getKey()), each.getValue()))
+                .filter(row -> items.containsKey(row.getKey()))
+                .gather(Gatherers.windowFixed(ITEMS_PER_WRITE))
+                .forEach(rows -> putRows(kind, rows));
+    }
+
+    private <T> void putRows(Kind<T> kind, List<Map.Entry<String, T>> rows) {
+        List<PublishedEvent> stored = table.durable()
+                .publishAll(rows.stream()
+                        .map(row ->
+                                CompactedTable.row(row.getKey(), row.getValue()).type(kind.name()))
+                        .toList());
+        for (int i = 0; i < rows.size(); i++) {
+            updateCache(
+                    rows.get(i).getKey(), rows.get(i).getValue(), stored.get(i).offset());
+        }
     }
 
     private void updateCache(String key, Object value, long offset) {
