@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.IndeterminateException;
+import io.synap.client.error.ServerFaultException;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -161,11 +162,21 @@ public final class FileUploadCommands {
 
     private List<UploadedFileMetadata> storeAll(ExtensionRequest request, boolean isForm, long bytesMax) {
         List<LogFileUpload> uploads = new ArrayList<>();
+        boolean isReceived = false;
         try {
             receiveAll(request, isForm, bytesMax, uploads);
-            return uploads.stream().map(upload -> recordResult(upload, "")).toList();
+            isReceived = true;
+            return recordResults(request.project(), uploads, "");
         } catch (IOException e) {
             throw rollBack(request, uploads, toReadError(e));
+        } catch (IndeterminateException | ServerFaultException e) {
+            // The results may be stored, and a purge would then leave completed files without lines. If they are not,
+            // the files are abandoned.
+            throw isReceived
+                    ? notRetryable(
+                            StorageErrorMapper.of(e),
+                            "the outcome is unknown, so repeat the upload only if the list of files shows it as failed")
+                    : rollBack(request, uploads, e);
         } catch (RuntimeException e) {
             throw rollBack(request, uploads, e);
         } finally {
@@ -328,7 +339,8 @@ public final class FileUploadCommands {
             if (discardsFile) {
                 metadata.remove(UploadedFileMetadata.KIND, file.project(), file.id());
             }
-            notifyCompleted(request, recordResult(upload, errorMessage));
+            recordResults(file.project(), List.of(upload), errorMessage)
+                    .forEach(ended -> notifyCompleted(request, ended));
         } catch (SynapClientException | SynapException e) {
             // A file with no end time and no active upload is reported as failed, and the next upload rolls it back.
             LOG.warn("the failure of the upload {} cannot be stored: {}", file.id(), e.getMessage());
@@ -336,22 +348,24 @@ public final class FileUploadCommands {
     }
 
     /**
-     * Stores and returns the final metadata of an upload, unless its file has been removed.
+     * Returns the final metadata of uploads, and stores it in one write, except for files that have been removed.
      *
      * @param error the failure message; empty on success
      */
-    private UploadedFileMetadata recordResult(LogFileUpload upload, String error) {
-        UploadedFileMetadata started = upload.file();
-        long lines = error.isEmpty() ? upload.lines() : 0;
+    private List<UploadedFileMetadata> recordResults(String project, List<LogFileUpload> uploads, String error) {
         return metadata.exclusively(() -> {
-            Optional<UploadedFileMetadata> stored =
-                    metadata.find(UploadedFileMetadata.KIND, started.project(), started.id());
-            UploadedFileMetadata ended = stored.orElse(started)
-                    .withResult(upload.bytes(), lines, upload.lastOffset(), error, store.nowMillis());
-            if (stored.isPresent()) {
-                metadata.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
+            Map<String, UploadedFileMetadata> ended = new LinkedHashMap<>();
+            for (LogFileUpload upload : uploads) {
+                String id = upload.file().id();
+                long lines = error.isEmpty() ? upload.lines() : 0;
+                ended.put(
+                        id,
+                        metadata.find(UploadedFileMetadata.KIND, project, id)
+                                .orElse(upload.file())
+                                .withResult(upload.bytes(), lines, upload.lastOffset(), error, store.nowMillis()));
             }
-            return ended;
+            metadata.replaceAll(UploadedFileMetadata.KIND, project, ended);
+            return List.copyOf(ended.values());
         });
     }
 
