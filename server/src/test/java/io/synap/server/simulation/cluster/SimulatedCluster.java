@@ -2,7 +2,6 @@ package io.synap.server.simulation.cluster;
 
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.ClusterWiring;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.simulation.network.Ports;
@@ -157,10 +156,7 @@ public final class SimulatedCluster implements AutoCloseable {
         SynapServer server = node.server();
         SimulatedNode leader = leader(node.group());
         DataNode leaderData = leader == null ? null : leader.dataNode();
-        return server != null
-                && leaderData != null
-                && !ClusterWiring.role(server).isEmpty()
-                && leaderData.featureLevel().allows(FeatureLevel.MAX);
+        return server != null && leaderData != null && !ClusterWiring.role(server).isEmpty();
     }
 
     /** Kills all nodes, waits until they have freed their memory, and checks that they leave no reservation to the next run. */
