@@ -189,7 +189,8 @@ public final class QueueSettings {
 
     /**
      * The maximum number of dead letters; the oldest are removed first, and 0 keeps none. The default,
-     * {@link Integer#MAX_VALUE}, means no limit.
+     * {@link Integer#MAX_VALUE}, means no limit. It is 100,000 for a queue that is created with a message TTL, or that
+     * drops its oldest messages.
      */
     public QueueSettings deadLettersMax(int letters) {
         return with(DEAD_LETTERS_MAX, ClientQueueArgumentChecks.notNegative("deadLettersMax", letters));

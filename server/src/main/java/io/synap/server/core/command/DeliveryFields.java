@@ -24,7 +24,8 @@ public final class DeliveryFields {
     public static final Field DEAD_LETTERS_MAX = integer(
                     "dead_letters_max",
                     "The maximum number of dead letters; the oldest are removed first. With 0 none is kept."
-                            + " The default, " + DEAD_LETTERS_UNLIMITED + ", means no limit.")
+                            + " The default, " + DEAD_LETTERS_UNLIMITED + ", means no limit."
+                            + " For a queue that is created with drop_oldest or a message_ttl_ms, it is 100000.")
             .range(0, DEAD_LETTERS_UNLIMITED);
     public static final Field CONSUMER = string("consumer", "The name of the consumer.");
     public static final Field NO_ACK = flag("no_ack", "Count it as acknowledged when it is delivered.");

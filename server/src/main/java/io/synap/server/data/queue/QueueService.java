@@ -104,6 +104,13 @@ public final class QueueService {
         return outcome;
     }
 
+    /** A queue that drops or expires messages keeps the default limit, because they would fill the memory otherwise. */
+    private static boolean keepsAllDeadLetters(Map<QueueSetting, Long> settings) {
+        return !settings.containsKey(QueueSetting.DEAD_LETTERS_MAX)
+                && settings.getOrDefault(QueueSetting.OVERFLOW, 0L) == 0
+                && settings.getOrDefault(QueueSetting.MESSAGE_TTL_MILLIS, 0L) == 0;
+    }
+
     private OperationOutcome createOrUpdate(NativeRange queue, ConfigureMode mode, Map<QueueSetting, Long> changes) {
         begin(OperationType.QUEUE_CONFIGURE, queue);
         // CONTINUES_IDS makes a queue that was deleted and is recreated continue its message IDs.
@@ -112,7 +119,7 @@ public final class QueueService {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
             writer.putByte(setting.code()).putLong(value);
         });
-        if (mode == ConfigureMode.CREATE && !changes.containsKey(QueueSetting.DEAD_LETTERS_MAX)) {
+        if (mode == ConfigureMode.CREATE && keepsAllDeadLetters(changes)) {
             // The engine's default is a limit, and cannot change, because the replay of old logs depends on it.
             writer.putByte(QueueSetting.DEAD_LETTERS_MAX.code()).putLong(DeliveryFields.DEAD_LETTERS_UNLIMITED);
         }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues and shared groups drop dead letters only if a user has set {@code dead_letters_max}. */
+/** Queues and shared groups drop dead letters only if a user has set a limit, or has chosen to drop messages. */
 @Timeout(120)
 final class DeadLetterLimitTest {
     private static final int BATCH = 1_000;
@@ -48,15 +48,42 @@ final class DeadLetterLimitTest {
 
     @Test
     void queueKeepsAllDeadLettersByDefault() {
-        server.redis("QCREATE", "all", "MAXLEN", "" + BATCH, "OVERFLOW", "drop-oldest");
-        List<String> publish = new ArrayList<>(List.of("QMPUBLISH", "all", "COUNT", "" + BATCH));
+        ask("PUT", "/queues/all", "{}");
+        ask("PUT", "/queues/all", "{'max_depth':" + BATCH + ",'overflow':'drop_oldest'}");
+
+        publishAllBatches("all");
+
+        assertThat(number("/queues/all", "dead_letters")).isEqualTo(BATCHES * BATCH);
+    }
+
+    @Test
+    void queueThatIsCreatedToDropMessagesBoundsItsDeadLetters() {
+        server.redis("QCREATE", "dropping", "MAXLEN", "" + BATCH, "OVERFLOW", "drop-oldest");
+
+        publishAllBatches("dropping");
+
+        assertThat(number("/queues/dropping", "dead_letters")).isEqualTo(100_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        expiring | {'message_ttl_ms':1000}                           | 100000
+        lasting  | {'message_ttl_ms':0}                              | 2147483647
+        explicit | {'message_ttl_ms':1000,'dead_letters_max':200000} | 200000
+        """)
+    void messageTtlLimitsDeadLettersByDefault(String queue, String settings, int limit) {
+        ask("PUT", "/queues/" + queue, settings);
+
+        assertThat(number("/queues/" + queue, "dead_letters_max")).isEqualTo(limit);
+    }
+
+    private static void publishAllBatches(String queue) {
+        List<String> publish = new ArrayList<>(List.of("QMPUBLISH", queue, "COUNT", "" + BATCH));
         publish.addAll(Collections.nCopies(BATCH, "m"));
 
         for (int i = 0; i <= BATCHES; i++) {
             server.redis(publish.toArray(String[]::new));
         }
-
-        assertThat(number("/queues/all", "dead_letters")).isEqualTo(BATCHES * BATCH);
     }
 
     @ParameterizedTest
