@@ -55,6 +55,7 @@ public final class CommandExecutor {
     private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final ReplyScheduler replyScheduler;
+    private final WritePauseGate pauseGate;
     private final CommandRegistry registry;
     private final RequestTracer tracer;
     private final DirectRouteResolver directRoutes;
@@ -81,6 +82,7 @@ public final class CommandExecutor {
         commitBarrier = new CommitBarrier(node, loop);
         replicaAckBarrier = new ReplicaAckBarrier(node, loop);
         replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, commitBarrier, replicaAckBarrier);
+        pauseGate = new WritePauseGate(node.clients(), access, timers);
         registry = new CommandRegistry(metrics);
         tracer = metrics.tracer();
         directRoutes = new DirectRouteResolver(node, accessControl);
@@ -204,6 +206,7 @@ public final class CommandExecutor {
         if (reply.isReplyMemoryLow() && command.returnsData()) {
             throw new ReplyBackpressureException(reply::isReplyMemoryLow);
         }
+        pauseGate.suspendIfPaused(reply, command);
         replyScheduler.router.route(reply, command);
         // A handler is restarted after a hook call, after a write that it needed from the leader (a prerequisite), or
         // after a suspension. Its first run was charged to the rate limit, so a restart checks only the permissions.

@@ -18,6 +18,7 @@ public final class ClientRegistry {
 
     private final ConcurrentHashMap<Long, Client> clients = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
+    private volatile long writesPausedUntilMillis = Long.MIN_VALUE;
 
     public long nextId() {
         return ids.incrementAndGet();
@@ -30,6 +31,19 @@ public final class ClientRegistry {
 
     public void remove(long id) {
         clients.remove(id);
+    }
+
+    /** Sets the node time at which CLIENT PAUSE ends. */
+    public void pauseWritesUntil(long untilMillis) {
+        writesPausedUntilMillis = untilMillis;
+    }
+
+    public void resumeWrites() {
+        writesPausedUntilMillis = Long.MIN_VALUE;
+    }
+
+    public boolean areWritesPaused(long nowMillis) {
+        return nowMillis < writesPausedUntilMillis;
     }
 
     /** The number of different users that are connected. */

@@ -140,7 +140,9 @@ public final class RespSharedState {
     /** Starts a pause. It never shortens or weakens the current one. */
     public synchronized void pause(ClientPause requested, long nowMillis) {
         ClientPause current = pauseAt(nowMillis);
-        pause = current == null ? requested : current.merge(requested);
+        ClientPause merged = current == null ? requested : current.merge(requested);
+        pause = merged;
+        node.clients().pauseWritesUntil(merged.untilMillis());
     }
 
     /**
@@ -160,6 +162,7 @@ public final class RespSharedState {
 
     public synchronized void unpause() {
         pause = null;
+        node.clients().resumeWrites();
         loops.forEach(loop -> loop.pauseGate().reopenAsync());
     }
 
