@@ -562,6 +562,9 @@ public final class Shard implements CollectionCursor.Owner {
     /** Completes the restore of a snapshot, and adopts its sequence number and time. */
     void restoreEnd(long restoredSequence, long restoredTime) {
         stores.forEach(DataTypeStore::restoreEnd);
+        if (restoredSequence != 0) {
+            streams().forgetDeletedGroups(restoredTime);
+        }
         setSequenceAndTime(restoredSequence, restoredTime);
     }
 }

@@ -1,6 +1,7 @@
 package io.synap.engine.retry;
 
 import io.synap.engine.memory.KeyHash;
+import io.synap.protocol.oplog.Incarnations;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
@@ -11,13 +12,16 @@ import java.util.SequencedMap;
  * its offsets, so a receipt of the deleted group could match a different event. To prevent that, a group with the same
  * room and group name continues the old delivery numbers.
  *
- * <p>This is not part of the replicated state: the operation that creates a group carries the number.
+ * <p>This is not part of the replicated state: the operation that creates a group carries the number. Snapshots
+ * therefore lack it. For the groups that it does not remember, this class keeps one number above all their deliveries.
  */
 public final class DeletedGroupDeliveries {
     private static final int REMEMBERED_MAX = 256;
 
     /** Keyed by a hash of the room and group name, oldest first. A collision only skips numbers. */
     private final SequencedMap<Long, Long> lastDeliveries = new LinkedHashMap<>();
+
+    private long highestForgotten;
 
     /** @param last the number of the deleted group's last delivery; 0 if it had none */
     public void add(byte[] room, byte[] group, long last) {
@@ -26,13 +30,22 @@ public final class DeletedGroupDeliveries {
         }
         lastDeliveries.putLast(hash(room, group), Math.max(last, lastDelivery(room, group)));
         if (lastDeliveries.size() > REMEMBERED_MAX) {
-            var _ = lastDeliveries.pollFirstEntry();
+            highestForgotten =
+                    Math.max(highestForgotten, lastDeliveries.pollFirstEntry().getValue());
         }
     }
 
-    /** Returns the last delivery number of a deleted group, or 0 if the group is unknown. */
+    /**
+     * Notes that unknown groups may have been deleted up to this time. The bound follows from the clock, which rises
+     * faster than a group delivers.
+     */
+    public void forgetUpTo(long timeMillis) {
+        highestForgotten = Math.max(highestForgotten, Incarnations.next(/* highestKnown= */ 0, timeMillis));
+    }
+
+    /** Returns a number that no delivery of a deleted group with this name has exceeded. */
     public long lastDelivery(byte[] room, byte[] group) {
-        return lastDeliveries.getOrDefault(hash(room, group), 0L);
+        return Math.max(highestForgotten, lastDeliveries.getOrDefault(hash(room, group), 0L));
     }
 
     private static long hash(byte[] room, byte[] group) {

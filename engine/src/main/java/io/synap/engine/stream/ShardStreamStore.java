@@ -167,9 +167,14 @@ public final class ShardStreamStore implements DataTypeStore {
         return groups.count();
     }
 
-    /** The number of the last delivery of a deleted shared group; 0 if none is remembered. */
+    /** Returns a number that no delivery of a deleted shared group with this name has exceeded. */
     public long lastDeliveryOfDeleted(byte[] room, byte[] group) {
         return groups.deletedDeliveries.lastDelivery(room, group);
+    }
+
+    /** Notes that the shard was loaded from an image of this time, which does not list the deleted groups. */
+    public void forgetDeletedGroups(long imageTimeMillis) {
+        groups.deletedDeliveries.forgetUpTo(imageTimeMillis);
     }
 
     /**

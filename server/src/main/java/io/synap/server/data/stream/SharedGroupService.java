@@ -90,8 +90,7 @@ public final class SharedGroupService {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid.
-        // Groups
-        // of Redis clients skip it, because those acknowledge by id and not by receipt.
+        // Groups of Redis clients skip it, because those acknowledge by id and not by receipt.
         boolean continuesDeliveryNumbers = !config.equals(redisGroupConfig());
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
