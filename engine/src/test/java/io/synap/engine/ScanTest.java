@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.testoutput.TestEffort;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -44,6 +46,30 @@ final class ScanTest {
                 } while (cursor != 0);
                 assertThat(IntStream.range(0, kept).mapToObj(i -> "{k}kept" + i).filter(key -> !seen.contains(key)))
                         .isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void distinctScanReturnsEachUntouchedKeyOnceWhileTheTableShrinks() {
+        try (EngineFixture store = new EngineFixture(new EngineOptions(1, LruLfuMode.NONE, 1000))) {
+            List<String> kept = IntStream.range(0, 100).mapToObj(i -> "{k}kept" + i).toList();
+            List<String> others = IntStream.range(0, 5_000).mapToObj(i -> "{k}other" + i).toList();
+            kept.forEach(key -> store.set(key, "v"));
+            Shard shard = store.shardOf("{k}");
+            for (int shrinkAfter = 1; shrinkAfter <= 4; shrinkAfter++) {
+                others.forEach(key -> store.set(key, "v"));
+                List<String> seen = new ArrayList<>();
+                long cursor = 0;
+                int calls = 0;
+                do {
+                    cursor = shard.scanner().scanDistinct(cursor, store.now, entry -> seen.add(keyOf(entry)));
+                    if (++calls == shrinkAfter) {
+                        others.forEach(store::delete);
+                    }
+                } while (cursor != 0);
+
+                assertThat(seen).doesNotHaveDuplicates().containsAll(kept);
             }
         }
     }

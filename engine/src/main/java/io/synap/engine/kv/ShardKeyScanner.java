@@ -79,6 +79,29 @@ public final class ShardKeyScanner {
         }
     }
 
+    /**
+     * Like {@link #scan}, but visits no key twice. It visits the rest of one segment, so that all hashes below the
+     * cursor are done. Its cursors must not be mixed with those of {@link #scan}.
+     */
+    public long scanDistinct(long cursor, long time, KeyScanVisitor visitor) {
+        long firstHash = cursor << (64 - KeyHashTable.DEPTH_MAX);
+        long segment = keys.table.segment(firstHash);
+        // A segment that starts before the cursor was merged with one that is done.
+        boolean isMerged = HashTableSegment.start(segment) != firstHash;
+        for (int slotIndex = 0; slotIndex < HashTableSegment.SLOTS; slotIndex++) {
+            long slot = HashTableSegment.slot(segment, slotIndex);
+            if (slot != 0 && (!isMerged || Long.compareUnsigned(hashOf(slot), firstHash) >= 0)) {
+                var _ = visitIfLive(slot, time, visitor);
+            }
+        }
+        return HashTableSegment.end(segment) >>> (64 - KeyHashTable.DEPTH_MAX);
+    }
+
+    private long hashOf(long slot) {
+        long entry = HashTableSegment.entry(slot);
+        return keys.table.hashOf(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+    }
+
     /** Visits entries whose home slot is near the segment's end but that are stored at its start. */
     private static void visitWrapped(long segment, long time, KeyScanVisitor visitor) {
         for (int slotIndex = 0; slotIndex < HashTableSegment.SLOTS; slotIndex++) {

@@ -54,6 +54,16 @@ public final class CrossShardKeyScanner {
      * the cursor within the shard.
      */
     public long scan(long cursor, int countHint, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+        return scan(cursor, countHint, /* distinct= */ false, visitor, roomVisitor);
+    }
+
+    /** Scans like SCAN, but visits no key twice. A call visits up to a segment of the hash table, whatever the hint. */
+    public long scanDistinct(long cursor, int countHint, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+        return scan(cursor, countHint, /* distinct= */ true, visitor, roomVisitor);
+    }
+
+    private long scan(
+            long cursor, int countHint, boolean distinct, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int index = (int) (cursor & HashSlots.SHARDS - 1);
         Shard shard = node.shard(index);
         long shardCursor = 0;
@@ -65,7 +75,9 @@ public final class CrossShardKeyScanner {
                     shardCursor = scanRooms(
                             shard.streams().roomIndex(), shardCursor & ROOM_PHASE_FLAG - 1, countHint, roomVisitor);
                 } else {
-                    shardCursor = shard.scanner().scan(shardCursor, countHint, access.now(), visitor);
+                    shardCursor = distinct
+                            ? shard.scanner().scanDistinct(shardCursor, access.now(), visitor)
+                            : shard.scanner().scan(shardCursor, countHint, access.now(), visitor);
                     shardCursor = shardCursor == 0 && roomCount(shard) > 0 ? ROOM_PHASE_FLAG : shardCursor;
                 }
                 walPositions.observe(index);

@@ -54,7 +54,7 @@ final class SlotKeyScan implements ResumableCommand {
         RespReplyEncoder keys = call.getOrCreateProgress().partialReply(call);
         cursor = call.access()
                 .keys()
-                .scan(
+                .scanDistinct(
                         cursor,
                         ITEMS_PER_STEP,
                         entry -> visit(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), allowed, keys),
