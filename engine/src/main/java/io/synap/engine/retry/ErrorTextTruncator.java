@@ -1,6 +1,11 @@
 package io.synap.engine.retry;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
+import java.nio.ByteBuffer;
 
 /** Truncates the UTF-8 error texts of consumers at a character boundary. Thread-safe, no state. */
 public final class ErrorTextTruncator {
@@ -8,6 +13,8 @@ public final class ErrorTextTruncator {
     public static final int BYTES_MAX = 1024;
 
     private static final int CHARACTER_BYTES_MAX = 4;
+    private static final String ELLIPSIS = "…";
+    private static final int ELLIPSIS_BYTES = ELLIPSIS.getBytes(UTF_8).length;
 
     private ErrorTextTruncator() {}
 
@@ -26,6 +33,18 @@ public final class ErrorTextTruncator {
             kept--;
         }
         return kept;
+    }
+
+    /** Returns the text if it fits, and otherwise its start and an ellipsis, which fit together. */
+    public static Bytes withEllipsis(NativeRange text, int bytesMax) {
+        if (text.length() <= bytesMax) {
+            return Bytes.of(text);
+        }
+        int kept = truncatedLength(text.address(), text.length(), bytesMax - ELLIPSIS_BYTES);
+        return Bytes.of(ByteBuffer.allocate(kept + ELLIPSIS_BYTES)
+                .put(RawMemory.toArray(text.address(), kept))
+                .put(ELLIPSIS.getBytes(UTF_8))
+                .array());
     }
 
     private static boolean isContinuationByte(byte next) {

@@ -4,6 +4,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.oplog.Bytes;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -156,13 +157,13 @@ public final class DataMemoryBudget {
     }
 
     /**
-     * Returns how many bytes of a consumer's error text to store. A nack is never refused for memory, but adds its
-     * error to each message, so errors are truncated further once the reserve above the maximum is used up.
+     * Returns the part of a consumer's error text to store, which ends with an ellipsis if it is truncated. A nack is
+     * never refused for memory, but adds its error to each message, so errors are truncated further once the reserve
+     * above the maximum is used up.
      */
-    int keptErrorBytes(NativeRange error) {
+    Bytes keptError(NativeRange error) {
         boolean isShortened = error.length() > SHORT_ERROR_BYTES && freeBytes() < -extensions.reserveBytes();
-        return ErrorTextTruncator.truncatedLength(
-                error.address(), error.length(), isShortened ? SHORT_ERROR_BYTES : ErrorTextTruncator.BYTES_MAX);
+        return ErrorTextTruncator.withEllipsis(error, isShortened ? SHORT_ERROR_BYTES : ErrorTextTruncator.BYTES_MAX);
     }
 
     /** The free size; negative above the effective maximum. */

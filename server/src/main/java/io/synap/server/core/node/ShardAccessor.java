@@ -1098,9 +1098,9 @@ public final class ShardAccessor {
         admission.requireDiskSpace();
     }
 
-    /** Returns how many bytes of a consumer's error text the memory budget allows to be stored. */
-    public int storableErrorBytes(NativeRange error) {
-        return node.budget().keptErrorBytes(error);
+    /** Returns the part of a consumer's error text that the memory budget allows to be stored. */
+    public Bytes storableError(NativeRange error) {
+        return node.budget().keptError(error);
     }
 
     /** Lets this accessor's writes exceed {@code memory.max} by the headroom reserved for the audit log. */

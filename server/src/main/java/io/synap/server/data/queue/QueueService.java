@@ -371,7 +371,7 @@ public final class QueueService {
         if (error == null) {
             writer.putBytes(0, 0);
         } else {
-            writer.putBytes(error.address(), access.storableErrorBytes(error));
+            writer.putBytes(access.storableError(error));
         }
     }
 

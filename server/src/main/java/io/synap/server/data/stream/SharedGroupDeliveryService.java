@@ -343,7 +343,7 @@ public final class SharedGroupDeliveryService {
         }
         begin(OperationType.SHARED_NACK, room, group);
         SharedGroupOperationCodec.writeRetry(writer, retry);
-        writer.putBytes(error.address(), access.storableErrorBytes(error));
+        writer.putBytes(access.storableError(error));
         return this;
     }
 

@@ -31,6 +31,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import java.lang.foreign.Arena;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -150,11 +151,17 @@ final class QueueServiceTest {
             assertThat(full.executeBatch().number()).isEqualTo(1_000);
         }
         assertThat(engine.usedBytes() - max).isLessThan(14L << 20);
-        List<Integer> lengths = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (int id : List.of(1, batches * 1_000)) {
-            full.visitMessage(name, id, message -> lengths.add(QueueMessageBlock.lastErrorLength(message)));
+            full.visitMessage(name, id, message -> errors.add(lastError(message)));
         }
-        assertThat(lengths).containsExactly(1_024, 64);
+        assertThat(errors).containsExactly("e".repeat(1_024), "e".repeat(61) + "…");
+    }
+
+    private static String lastError(long message) {
+        return new String(
+                RawMemory.toArray(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message)),
+                StandardCharsets.UTF_8);
     }
 
     private long digestByCodec() {
