@@ -142,6 +142,10 @@ final class HttpConnectionTracker {
         overdue.forEach(HttpConnectionState::terminate);
     }
 
+    void closeAll() {
+        List.copyOf(states.values()).forEach(HttpConnectionState::close);
+    }
+
     /**
      * Stops tracking a connection that carries internal traffic between cluster members, because it is not a client.
      * Idempotent.

@@ -89,6 +89,10 @@ final class HttpVerticle extends VerticleBase {
                 new HttpRequestDispatcher(setup, transportLoop, routes, upgrades, connections, responseWriter);
         vertx.setPeriodic(SWEEP_MILLIS, timer -> {
             long now = System.nanoTime();
+            if (services.node().failure() != null) {
+                // A failed log commits nothing more, so replies and events that await a commit would wait for ever.
+                connections.closeAll();
+            }
             connections.sweep(now);
             dispatcher.sweep(now);
             sweepAndDisconnectStaleSubscribers(now);

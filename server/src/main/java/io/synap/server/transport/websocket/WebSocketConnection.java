@@ -415,6 +415,11 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
             closingHandshake.checkTimeout(now);
             return;
         }
+        if (endpoint.node().failure() != null) {
+            // A failed log commits nothing more, so the output that awaits a commit cannot precede a close frame.
+            closingHandshake.abort();
+            return;
+        }
         String refusal = activity.lostAuthorization(upgrade.authState(), now, pipeline);
         if (refusal != null) {
             close(CloseCode.UNAUTHENTICATED, refusal);
