@@ -43,6 +43,13 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     /** The backoff after {@link #HEAP_FULL}, during which a member refuses subscriptions without asking the leader. */
     private static final long REFUSAL_MILLIS = 1_000;
 
+    /**
+     * The content of a {@link #REFUSED} message that announces a failover of another shard group. No client can have
+     * this interest, so a member of version 1.2 ignores it, whereas it closes the link for an unknown message type.
+     */
+    private static final ChannelInterest OTHER_GROUP_FAILOVER =
+            new ChannelInterest(ChannelPattern.shardChannel(new byte[0]), "failover", /* full= */ true);
+
     private final PubSubService pubSub;
     private final DataNode node;
     private final LeaderTracker leadership;
@@ -146,6 +153,13 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         });
     }
 
+    /** Notifies the members that another shard group has a new leader, because spares do not poll other groups. */
+    void announceOtherGroupFailover() {
+        if (!node.isNonLeaderMember()) {
+            List.copyOf(leadership.links().asLeader().links()).forEach(link -> sendRefused(link, OTHER_GROUP_FAILOVER));
+        }
+    }
+
     /** @throws SynapException LIMIT_REACHED if the leader has just reported a full heap */
     void throwIfLeaderHeapFull() {
         Long reported = heapFullReportedAtMillis;
@@ -207,7 +221,14 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
                 // leader.
                 releaseWaiters();
             }
-            case REFUSED -> endRefusedSubscriptions(ChannelInterest.read(in));
+            case REFUSED -> {
+                ChannelInterest interest = ChannelInterest.read(in);
+                if (!interest.equals(OTHER_GROUP_FAILOVER)) {
+                    endRefusedSubscriptions(interest);
+                } else if (!pubSub.watchesOtherGroups()) {
+                    pubSub.notifyInterrupted(/* byFailover= */ true);
+                }
+            }
             default -> throw new IOException("unknown pub/sub message " + type);
         }
     }

@@ -316,6 +316,20 @@ public final class PubSubService {
         notifyInterrupted(byFailover, PubSubDispatcher::subscribers);
     }
 
+    /** Tells the subscribers of this node and of its spares that another shard group's leader may have lost messages. */
+    void notifyOtherGroupFailover() {
+        notifyInterrupted(/* byFailover= */ true);
+        PubSubRelay currentRelay = relay;
+        if (currentRelay != null) {
+            currentRelay.announceOtherGroupFailover();
+        }
+    }
+
+    /** Whether this node notices the failovers of other shard groups itself, which a spare does not. */
+    boolean watchesOtherGroups() {
+        return bridge != null;
+    }
+
     /**
      * Tells the subscribers of these channels that another shard group has dropped messages for them.
      *

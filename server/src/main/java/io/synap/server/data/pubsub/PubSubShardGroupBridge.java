@@ -97,7 +97,7 @@ public final class PubSubShardGroupBridge {
     private void onLeaderOfOtherGroup(LeaderTracker.Server leader) {
         String previous = leaderTokens.put(leader.group(), leader.token());
         if (previous != null && !previous.equals(leader.token())) {
-            pubSub.notifyInterrupted(/* byFailover= */ true);
+            pubSub.notifyOtherGroupFailover();
         }
     }
 

@@ -316,6 +316,19 @@ class PubSubRelayTest {
     }
 
     @Test
+    void failoverOfAnotherShardGroupReachesMembersThatDoNotWatchIt() {
+        List<Reader> readers = List.of(new Reader(0), new Reader(1));
+        cluster.deliver();
+
+        hubs.getFirst().notifyOtherGroupFailover();
+        cluster.deliver();
+        publish(0, "after");
+        cluster.deliver();
+
+        assertThat(readers).allSatisfy(each -> assertThat(each.got).containsExactly("failover", "after"));
+    }
+
+    @Test
     void keyspaceNotificationEmittedOnEveryNodeIsDeliveredOnce() {
         Reader plain = new Reader(1);
         Reader forbidden = new Reader(1, "news", "g");
