@@ -318,7 +318,7 @@ final class QueueRestTest {
         command("queue.publish", "{'queue':'e','payload':'x'}");
         command("queue.receive", "{'queue':'e'}");
         command("queue.reject", "{'queue':'e','receipt':'1-1','error':'" + "\u20ac".repeat(400) + "'}");
-        assertThat(command("queue.dead", "{'queue':'e'}")).contains("'error':'" + "\u20ac".repeat(341) + "'");
+        assertThat(command("queue.dead", "{'queue':'e'}")).contains("'error':'" + "\u20ac".repeat(340) + "…'");
     }
 
     @Test
