@@ -53,8 +53,10 @@ final class ScanTest {
     @Test
     void distinctScanReturnsEachUntouchedKeyOnceWhileTheTableShrinks() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(1, LruLfuMode.NONE, 1000))) {
-            List<String> kept = IntStream.range(0, 100).mapToObj(i -> "{k}kept" + i).toList();
-            List<String> others = IntStream.range(0, 5_000).mapToObj(i -> "{k}other" + i).toList();
+            List<String> kept =
+                    IntStream.range(0, 100).mapToObj(i -> "{k}kept" + i).toList();
+            List<String> others =
+                    IntStream.range(0, 5_000).mapToObj(i -> "{k}other" + i).toList();
             kept.forEach(key -> store.set(key, "v"));
             Shard shard = store.shardOf("{k}");
             for (int shrinkAfter = 1; shrinkAfter <= 4; shrinkAfter++) {

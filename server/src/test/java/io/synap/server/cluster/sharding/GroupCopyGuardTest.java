@@ -147,7 +147,9 @@ class GroupCopyGuardTest {
         assertThatThrownBy(() -> registry.register("east", groups.node(COPY))).hasMessageContaining("copy of");
         assertThat(groups.call(COPY, "CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
         assertThat(groups.call(COPY, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
-        assertThat(backUpCopy()).as("the exit code of a member that lacks a group").isOne();
+        assertThat(backUpCopy())
+                .as("the exit code of a member that lacks a group")
+                .isOne();
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isNotEqualTo(List.of("timeout", "700"));
         assertThat(groups.post(COPY, "/cluster/rebalance", "{}")).contains("copy of");
         assertThat(groups.post(COPY, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(COPY) + "\"}"))

@@ -68,8 +68,7 @@ final class TokenGrantorTest {
 
     /** Finds another user whose revocations share the high-water mark of this one. */
     private static String sharingTheMarkOf(String subject) {
-        String bucket =
-                TokenRevocation.recordName(TokenClaims.SECRET, subject).substring(0, "revocation/000".length());
+        String bucket = TokenRevocation.recordName(TokenClaims.SECRET, subject).substring(0, "revocation/000".length());
         return IntStream.range(0, 1_000_000)
                 .mapToObj(i -> "other-" + i)
                 .filter(other ->

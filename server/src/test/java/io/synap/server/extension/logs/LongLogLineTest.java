@@ -56,7 +56,8 @@ class LongLogLineTest {
     @Test
     void longAttributeNamesWithTheSameStartStayDistinct() {
         String body = """
-            {"streams":[{"stream":{"app":"till"},"values":[["0","paid",{"NAMEx":"one","NAMEy":"two"}]]}]}""";
+            {"streams":[{"stream":{"app":"till"},"values":[["0","paid",{"NAMEx":"one","NAMEy":"two"}]]}]}\
+            """;
 
         assertThat(post("/loki/api/v1/push", body.replace("NAME", "n".repeat(300)))
                         .status())

@@ -161,7 +161,9 @@ class RequestIntakeTest {
         push(with("\"path\":\"/mine\",\"correlation_id\":\"" + start + "x\"")
                 + with("\"path\":\"/other\",\"correlation_id\":\"" + start + "y\""));
 
-        assertThat(server.get("/api/v1/trace/" + start + "x?project=" + project).ok().toString())
+        assertThat(server.get("/api/v1/trace/" + start + "x?project=" + project)
+                        .ok()
+                        .toString())
                 .contains("/mine")
                 .doesNotContain("/other");
     }

@@ -156,7 +156,9 @@ public final class SimulatedCluster implements AutoCloseable {
         SynapServer server = node.server();
         SimulatedNode leader = leader(node.group());
         DataNode leaderData = leader == null ? null : leader.dataNode();
-        return server != null && leaderData != null && !ClusterWiring.role(server).isEmpty();
+        return server != null
+                && leaderData != null
+                && !ClusterWiring.role(server).isEmpty();
     }
 
     /** Kills all nodes, waits until they have freed their memory, and checks that they leave no reservation to the next run. */
