@@ -85,7 +85,7 @@ public final class ReplicatedSettingsStore {
             return sync.rpc().start(effects, _ -> {
                 try {
                     commitOnFirstGroup(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
-                    return null;
+                    return changes;
                 } catch (InterruptedException e) {
                     throw effects.errorToReport(new SynapException(ErrorCode.SHUTTING_DOWN), /* isMember= */ true);
                 } catch (SynapException e) {

@@ -337,7 +337,7 @@ class ProjectLogConsumerTest {
         send("app", lines);
         finish(consumer(MEMORY));
         var _ = rooms.records().trim(new Trim.KeepEvents(0));
-        long sent = 1 + lines.size();
+        long sent = 1L + lines.size();
         ProjectLogConsumer consumer = consumer(MEMORY);
         for (int round = 0; round < 40; round++) {
             for (int batch = 0; batch < 5; batch++, sent += lines.size()) {
