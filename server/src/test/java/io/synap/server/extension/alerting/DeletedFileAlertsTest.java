@@ -16,6 +16,7 @@ import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,7 +80,8 @@ final class DeletedFileAlertsTest {
     void waitingAndDeadNotificationsStayWithoutTheExampleLine() throws IOException {
         AtomicInteger status = new AtomicInteger(500);
         List<String> delivered = new CopyOnWriteArrayList<>();
-        HttpServer receiver = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", exchange -> {
+        InetSocketAddress loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        HttpServer receiver = HttpServer.create(loopback, 0, "/", exchange -> {
             String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
             int reply = status.get();
             if (reply == 200) {
