@@ -26,6 +26,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -69,7 +70,7 @@ final class UploadOutcomeTest {
                 real.clock());
         Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
         new FileUploadCommands(store, () -> true).register(handlers::put);
-        var _ = handlers.get(FileUploadDescriptors.UPLOAD_FILE)
+        var _ = Objects.requireNonNull(handlers.get(FileUploadDescriptors.UPLOAD_FILE))
                 .handle(new ExtensionRequest(
                         SnakeCaseJson.object().put("project", id),
                         Map.of("content-type", "multipart/form-data; boundary=b"),
