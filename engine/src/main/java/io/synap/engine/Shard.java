@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.kv.BTreePageAllocator;
 import io.synap.engine.kv.CollectionCursor;
@@ -57,6 +58,7 @@ public final class Shard implements CollectionCursor.Owner {
     private final int index;
     private final int valueBytesMax;
     private final CopyOnWriteUnitRegistry copyOnWriteUnits = new CopyOnWriteUnitRegistry();
+    private final UndoJournal journal = new UndoJournal();
     private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits);
     private final ShardQueueStore queues;
     private final ShardStreamStore streams;
@@ -88,6 +90,11 @@ public final class Shard implements CollectionCursor.Owner {
     final ShardDatabases databases;
     long time;
 
+    // The state when the undo journal was opened.
+    private long sequenceBeforeJournal;
+    private long timeBeforeJournal;
+    private long lastSwapSequenceBeforeJournal;
+
     // The selected database.
     int selectedDatabase;
 
@@ -108,7 +115,7 @@ public final class Shard implements CollectionCursor.Owner {
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
         DataTypeStore.ShardResources resources = new DataTypeStore.ShardResources(
-                pool, options.hashSeed(), copyOnWriteUnits, this::notifyReady, incarnation);
+                pool, options.hashSeed(), copyOnWriteUnits, this::notifyReady, incarnation, journal);
         this.queues = new ShardQueueStore(resources);
         this.streams = new ShardStreamStore(resources, this::time);
         this.topics = new ShardTopicStore(resources);
@@ -302,6 +309,39 @@ public final class Shard implements CollectionCursor.Owner {
         return OperationType.isKeyOperation(type)
                 ? keyExecutor.growth(operation, now, EngineOptions.valueLimit(operation, valueBytesMax))
                 : storeFor(type).growth(operation, now);
+    }
+
+    /**
+     * Makes the following operations reversible. The caller keeps the lock until {@link #commitJournal} or {@link #rollBack}.
+     * Migration operations and SKIP must not be applied meanwhile.
+     */
+    public void openJournal() {
+        journal.open();
+        sequenceBeforeJournal = sequence;
+        timeBeforeJournal = time;
+        lastSwapSequenceBeforeJournal = lastSwapSequence;
+    }
+
+    public boolean hasOpenJournal() {
+        return journal.isOpen();
+    }
+
+    /** The memory that the undo journal has allocated. */
+    public long journalBytes() {
+        return journal.bytes();
+    }
+
+    /** Keeps the operations since {@link #openJournal}. */
+    public void commitJournal() {
+        journal.commit();
+    }
+
+    /** Restores the state that the shard had at {@link #openJournal}, including its sequence and its time. */
+    public void rollBack() {
+        journal.rollBack();
+        setSequenceAndTime(sequenceBeforeJournal, timeBeforeJournal);
+        lastSwapSequence = lastSwapSequenceBeforeJournal;
+        switchDatabase(selectedDatabase);
     }
 
     /**

@@ -24,7 +24,8 @@ public interface DataTypeStore {
             long hashSeed,
             CopyOnWriteUnitRegistry units,
             ReadinessListener readiness,
-            ShardIncarnation incarnation) {}
+            ShardIncarnation incarnation,
+            UndoJournal journal) {}
 
     /** A listener that is called when new data can be read or received. */
     interface ReadinessListener {

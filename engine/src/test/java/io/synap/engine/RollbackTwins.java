@@ -1,0 +1,179 @@
+package io.synap.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.state.ShardImage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * Two engines that get the same operations on one shard. The leader also gets transactions that roll back, while its images
+ * are being read. Its follower never sees those, so every difference between the two is a fault of the undo journal.
+ */
+public final class RollbackTwins implements AutoCloseable {
+    /** An operation with the time at which it is applied. */
+    public record Step(Operation operation, long time) {}
+
+    private static final int IMAGES_MAX = 3;
+
+    private record State(long digest, long usedBytes, long keys, long sequence, long nextDeadline) {
+        static State of(Shard shard) {
+            return new State(shard.digest(), shard.usedBytes(), shard.keyCount(), shard.sequence(), shard.nextDeadline());
+        }
+    }
+
+    /** An open image, and the state that it must restore. */
+    private record Reading(ShardImage image, ByteArrayOutputStream bytes, State state) {}
+
+    private final SplittableRandom random;
+    private final int index;
+    private final StorageEngine leader;
+    private final StorageEngine follower;
+    private final List<Reading> readings = new ArrayList<>();
+    private final Set<Byte> undoneTypes = new HashSet<>();
+
+    /** @param index the shard that gets the operations */
+    public RollbackTwins(SplittableRandom random, int index) {
+        this.random = random;
+        this.index = index;
+        this.leader = newEngine();
+        this.follower = newEngine();
+    }
+
+    private StorageEngine newEngine() {
+        return new StorageEngine(new EngineOptions(random.nextLong(), LruLfuMode.LRU, 1 << 20));
+    }
+
+    public StorageEngine leader() {
+        return leader;
+    }
+
+    public StorageEngine follower() {
+        return follower;
+    }
+
+    /** The types of the operations that have changed the state before a rollback. */
+    public Set<Byte> undoneTypes() {
+        return undoneTypes;
+    }
+
+    /** Rolls the steps back after each of them in turn, and then applies them to both engines, with or without a journal. */
+    public void run(List<Step> steps) throws IOException {
+        for (int count = 1; count <= steps.size(); count++) {
+            rollBack(steps.subList(0, count));
+        }
+        commit(steps);
+    }
+
+    /** Applies the steps to the leader alone, and undoes them. */
+    public void rollBack(List<Step> steps) throws IOException {
+        Shard shard = leader.shard(index);
+        State before = State.of(shard);
+        long time = shard.time();
+        shard.openJournal();
+        for (Step step : steps) {
+            if (apply(shard, step).applied()) {
+                undoneTypes.add(EngineFixture.withEncoded(step.operation(), EncodedOperation::type));
+            }
+        }
+        shard.rollBack();
+        assertThat(State.of(shard)).as("after the rollback of %s", steps).isEqualTo(before);
+        assertThat(shard.time()).isEqualTo(time);
+        doBackgroundWork();
+    }
+
+    /** Applies the steps to both engines, which must give the same outcomes. */
+    public void commit(List<Step> steps) throws IOException {
+        Shard shard = leader.shard(index);
+        boolean usesJournal = random.nextBoolean();
+        if (usesJournal) {
+            shard.openJournal();
+        }
+        for (Step step : steps) {
+            assertThat(describe(apply(shard, step)))
+                    .as("the outcome of %s", step)
+                    .isEqualTo(describe(apply(follower.shard(index), step)));
+        }
+        if (usesJournal) {
+            shard.commitJournal();
+        }
+        assertThat(State.of(shard)).as("after the commit of %s", steps).isEqualTo(State.of(follower.shard(index)));
+        doBackgroundWork();
+    }
+
+    /** Reads the open images to their end, and checks that an empty leader holds no more native memory than its follower. */
+    public void finish() throws IOException {
+        while (!readings.isEmpty()) {
+            readSome(readings.getFirst());
+        }
+        assertThat(bytesAfterReset(leader)).as("native memory").isEqualTo(bytesAfterReset(follower));
+    }
+
+    private long bytesAfterReset(StorageEngine engine) {
+        engine.shard(index).reset();
+        while (engine.reclaimMemory()) {
+            Thread.onSpinWait();
+        }
+        return engine.reservedBytes() - engine.retainedBytes();
+    }
+
+    private static OperationOutcome apply(Shard shard, Step step) {
+        return EngineFixture.withEncoded(step.operation(), address -> {
+            OperationOutcome outcome = new OperationOutcome();
+            shard.apply(address, step.time(), outcome, OperationResultSink.NONE);
+            return outcome;
+        });
+    }
+
+    private static List<String> describe(OperationOutcome outcome) {
+        List<String> parts = new ArrayList<>();
+        parts.add(outcome.applied() + " " + outcome.rejection() + " " + outcome.number() + " " + outcome.version());
+        for (int item = 0; item < outcome.count(); item++) {
+            parts.add(outcome.itemError(item) + " " + outcome.itemNumber(item));
+        }
+        return parts;
+    }
+
+    /** Does what other threads do between two transactions: they open and read images, and reclaim memory. */
+    private void doBackgroundWork() throws IOException {
+        if (random.nextInt(40) == 0 && readings.size() < IMAGES_MAX) {
+            readings.add(
+                    new Reading(leader.openImage(index), new ByteArrayOutputStream(), State.of(leader.shard(index))));
+        }
+        if (random.nextInt(10) == 0 && !readings.isEmpty()) {
+            readSome(readings.get(random.nextInt(readings.size())));
+        }
+        if (random.nextBoolean()) {
+            var _ = leader.shard(index).reclaimMemory();
+        }
+    }
+
+    private void readSome(Reading reading) throws IOException {
+        if (reading.image().next((address, length) -> KeyDeterminismTest.append(reading.bytes(), address, length))) {
+            return;
+        }
+        reading.image().close();
+        readings.remove(reading);
+        try (StorageEngine restored = newEngine()) {
+            KeyDeterminismTest.restore(restored, index, reading.bytes(), reading.image());
+            assertThat(State.of(restored.shard(index))).as("a restored image").isEqualTo(reading.state());
+        }
+    }
+
+    @Override
+    public void close() {
+        readings.forEach(reading -> reading.image().close());
+        leader.close();
+        follower.close();
+    }
+}
