@@ -21,6 +21,8 @@ public enum CommandTrait {
      * checks this in advance.
      */
     NEEDS_DISK,
+    /** The command can be part of a transaction, although it neither names keys nor supports idempotency sessions. */
+    IN_TRANSACTION,
     /** The command cannot be part of a transaction, although it names keys or supports idempotency sessions. */
     NOT_IN_TRANSACTION,
     /** A follower forwards the command to the leader, although it is a server command that does not write. */

@@ -286,6 +286,26 @@ public interface CommandCall {
     /** Records the version that the command has written. REST sends it as a header and as the entity tag. */
     default void version(long version) {}
 
+    /** Whether the command is a step of a transaction, which can still roll back. */
+    default boolean isTransactionStep() {
+        return false;
+    }
+
+    /**
+     * Runs an effect that cannot be undone. For a step, that happens once its transaction is durable, and not at all if it
+     * rolls back.
+     */
+    default void afterCommit(Runnable action) {
+        action.run();
+    }
+
+    /**
+     * Reports that one element of the command's batch has failed, although the others can succeed.
+     *
+     * @throws SynapException if that fails the command, as in a transaction that is all or nothing
+     */
+    default void onItemRefused(int index, SynapException error) {}
+
     /** Counts the command as a miss: it found nothing to read or receive. */
     void markMiss();
 

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
  * Aborts a command handler that has changed nothing and must wait for asynchronous work, such as an authorization
  * webhook or a read fence (Raft ReadIndex). The handler is then restarted from the beginning.
  */
-final class HandlerSuspendedException extends RuntimeException {
+public final class HandlerSuspendedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** The handler is restarted when this future completes. */

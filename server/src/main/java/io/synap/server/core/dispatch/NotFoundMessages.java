@@ -56,6 +56,13 @@ public final class NotFoundMessages {
         return new SynapException(code, subject.before() + " '" + encodable + "'" + subject.after());
     }
 
+    /** Like {@link #withName(ErrorCode, String, Function)}, for an exception. */
+    public static SynapException withName(SynapException error, Function<String, @Nullable String> arguments) {
+        String message = String.valueOf(error.getMessage());
+        String named = withName(error.code(), message, arguments);
+        return named.equals(message) ? error : new SynapException(error.code(), named);
+    }
+
     /**
      * Returns the detail of an error, with a name if it is the default message of a "not found" code.
      *

@@ -20,7 +20,8 @@ public final class OperationOutcomes {
     }
 
     /** Writes the result of each item, and how many succeeded and failed. */
-    public static void writeItems(ResultEncoder out, String itemName, List<String> items, OperationOutcome outcome) {
+    public static void writeItems(CommandCall call, String itemName, List<String> items, OperationOutcome outcome) {
+        ResultEncoder out = call.out();
         int succeeded = 0;
         out.beginObject().name("results").beginArray();
         for (int i = 0; i < outcome.count(); i++) {
@@ -30,6 +31,7 @@ public final class OperationOutcomes {
             if (error == null) {
                 succeeded++;
             } else {
+                call.onItemRefused(i, new SynapException(error));
                 out.name("code").text(error.name()).name("error").text(error.message());
             }
             out.endObject();

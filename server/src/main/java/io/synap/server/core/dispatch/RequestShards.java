@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param hasHiddenConflicts whether a request for other shards, or for none, can depend on this one
  */
 public record RequestShards(long mask, boolean hasHiddenConflicts) {
+    /** The step of a transaction that states a condition. It is no command of the catalogue. */
+    public static final String CONDITION_STEP = "transaction.require";
+
     public static final RequestShards UNKNOWN = new RequestShards(-1L, /* hasHiddenConflicts= */ true);
     private static final RequestShards NONE = new RequestShards(0, /* hasHiddenConflicts= */ false);
 
@@ -98,6 +101,10 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
         }
         RequestShards shards = NONE;
         for (JsonNode step : steps) {
+            if (step.path("command").asText().equals(CONDITION_STEP)) {
+                shards = shards.and(ofCondition(step.path("payload")));
+                continue;
+            }
             CommandSpec command = CommandCatalogue.find(step.path("command").asText());
             RequestShards ofStep = command == null || !step.path("payload").isObject()
                     ? UNKNOWN
@@ -110,6 +117,11 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
             shards = names == null ? shards : shards.and(ofNames(names, PermissionDomain.STREAM));
         }
         return shards;
+    }
+
+    /** A condition on an offset has no key. Like the commands of its group, it counts as unknown. */
+    private static RequestShards ofCondition(JsonNode payload) {
+        return payload.isEmpty() ? NONE : ofName(payload.path("key"), PermissionDomain.KV);
     }
 
     /** A script runs in the group of its keys, and can use every shard of that group. */

@@ -19,6 +19,9 @@ import java.util.Base64;
  * objects and arrays in order.
  */
 public final class JsonResultEncoder implements BufferedResultEncoder {
+    /** The most characters that JSON needs for a byte. */
+    public static final int ESCAPED_BYTES_MAX = 6;
+
     /** The longest decimal long, with its sign. */
     private static final int LONG_CHARS_MAX = 20;
 

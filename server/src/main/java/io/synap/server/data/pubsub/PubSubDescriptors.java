@@ -99,6 +99,7 @@ public final class PubSubDescriptors {
             .onResource(ResourceKind.CHANNEL, TOPIC)
             .redis("PUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
             .pathVariables(CHANNEL)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/channels/{channel}/messages")
                     .withSummary("Publish a message to the current subscribers of a channel.")
                     .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))

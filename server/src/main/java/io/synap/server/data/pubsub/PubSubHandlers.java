@@ -85,6 +85,13 @@ final class PubSubHandlers {
         PubSubMessage message = value == null || value.isBinary()
                 ? pubSub.createMessage(name, payload, metadata)
                 : pubSub.createMessage(name, payload, value.isTextual(), metadata);
+        if (call.isTransactionStep()) {
+            call.afterCommit(() -> {
+                var _ = pubSub.publish(message);
+            });
+            writePublished(call, message.id(), name, pubSub.countReceivers(message));
+            return;
+        }
         PubSubShardGroupBridge bridge = pubSub.activeBridge();
         // The server's own client ignores the count, so it does not wait for the other groups.
         if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {

@@ -206,7 +206,7 @@ final class QueueAckHandlers {
         }
         adapter.ensureLogCapacityForOperation();
         OperationOutcomes.writeItems(
-                call.out(),
+                call,
                 "receipt",
                 receipts,
                 OperationOutcomes.checked(adapter.queueService().executeBatch()));

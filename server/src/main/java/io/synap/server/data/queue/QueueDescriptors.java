@@ -259,6 +259,7 @@ public final class QueueDescriptors {
             .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CONFIGURE_ROUTE)
             .route(UPDATE_ROUTE)
             .route(CommandRoute.post("/queue/{queue}").compatible());
@@ -270,7 +271,8 @@ public final class QueueDescriptors {
                     .withSummary("Lists messages without receiving them, the oldest first."));
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the queue depth, without dead letters.")
             .returns(QueueFields.DEPTH)
-            .redis("QLEN", 2, KeySpec.ONE, FAST);
+            .redis("QLEN", 2, KeySpec.ONE, FAST)
+            .with(CommandTrait.IN_TRANSACTION);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
             .takes(RequestedCharts.ARGUMENT)
             .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL, QueueFields.JOB_TYPE), RequestedCharts.RESULT)
@@ -289,6 +291,7 @@ public final class QueueDescriptors {
             .takes(optional(QueueFields.PURGE_SCOPE))
             .returns(SUCCESS, DeliveryFields.PURGED)
             .redis("QPURGE", -2, KeySpec.ONE)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/queues/{queue}/purge")
                     .withSummary("Remove messages: those that wait for delivery, all, or the dead letters."))
             .route(PURGE_DEAD_ROUTE)
@@ -297,17 +300,20 @@ public final class QueueDescriptors {
             .takes(optional(DeliveryFields.FORCE))
             .returns(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/queues/{queue}").withStatus(204))
             .route(CommandRoute.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Pauses the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Resumes the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
             .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
@@ -345,12 +351,14 @@ public final class QueueDescriptors {
             .returns(optional(SUCCESS, ITEM_RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
             .withMetricLabel("purge")
+            .with(CommandTrait.IN_TRANSACTION)
             .route(REMOVE_DEAD_ROUTE);
 
     static final CommandSpec PROMOTE = ON_QUEUE.write("queue.promote", "Makes delayed messages ready at once.")
             .takes(optional(MESSAGE_ID, QueueFields.MESSAGE_IDS))
             .returns(optional(SUCCESS, ITEM_RESULTS))
             .redis("QPROMOTE", -3, KeySpec.ONE)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/promote")
                     .withSummary("Make a delayed message ready at once.")
                     .requestBody(FieldSchema.NONE)

@@ -257,10 +257,12 @@ public final class SharedGroupDescriptors {
             .returns(ROOM_GROUP)
             .withRetrySafety(RetrySafety.FREELY)
             .withMetricLabel("group")
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.put("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
             .returns(CommonCommandFields.SUCCESS)
             .withMetricLabel("group")
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").withStatus(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
                     "stream.receive", "Delivers events of a group to a consumer, with optional long polling.")

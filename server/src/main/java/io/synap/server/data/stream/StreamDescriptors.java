@@ -241,6 +241,7 @@ public final class StreamDescriptors {
             .returns(CommonCommandFields.SUCCESS)
             .redis("XDEL", -3, KeySpec.ONE, RedisCommandFlag.FAST)
             .withMetricLabel("remove")
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").withStatus(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
@@ -248,6 +249,7 @@ public final class StreamDescriptors {
             .returns(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .withMetricLabel("trim")
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.watch(
                     "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
@@ -329,12 +331,14 @@ public final class StreamDescriptors {
             .takes(optional(RETENTION, COMPACTION), Field.withoutEffect("max_events", JsonType.INTEGER))
             .returns(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/stream/{room}").compatible());
     public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
                     "stream.get_or_create", "Creates a room, or changes its settings.")
             .variantOf(CREATE_ROOM)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CONFIGURE_ROUTE)
             .route(CommandRoute.put("/stream/{room}").compatible());
     public static final CommandSpec SCONFIGURE = ALL.configure(
@@ -378,6 +382,7 @@ public final class StreamDescriptors {
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
             .takes(optional(DeliveryFields.FORCE))
             .returns(CommonCommandFields.SUCCESS, DELETED_NAME)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/streams/{room}").withStatus(204))
             .route(CommandRoute.delete("/stream/{room}").compatible());
 

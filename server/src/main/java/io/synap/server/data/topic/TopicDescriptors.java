@@ -179,8 +179,6 @@ public final class TopicDescriptors {
                             array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
             .returns(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
             .withRetrySafety(RetrySafety.IN_SESSION)
-            // The shards of a topic do not follow from its name.
-            .with(CommandTrait.NOT_IN_TRANSACTION)
             .route(PUBLISH_ROUTE)
             .route(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = TOPIC_COMMANDS
@@ -288,6 +286,7 @@ public final class TopicDescriptors {
             .read("group.offset", "Returns the committed offset of a partition.")
             .takes(PARTITION_ID)
             .returns(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
+            .with(CommandTrait.IN_TRANSACTION)
             .route(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
             .route(get("/consumer-groups/{group}/offsets/{partition}").compatible());
     public static final CommandSpec GROUP_OFFSETS = SINGLE_GROUP_COMMANDS

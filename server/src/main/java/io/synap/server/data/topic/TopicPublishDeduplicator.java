@@ -97,9 +97,9 @@ public final class TopicPublishDeduplicator {
         this.requests = new IdempotentRequestExecutor(access);
     }
 
-    /** The session of the current request; null if it has no number. */
+    /** The session of the current request; null if it has no number, or is a transaction, which is deduplicated whole. */
     public @Nullable IdempotencySequencer session() {
-        return executor.currentReply().session();
+        return access.isInTransaction() ? null : executor.currentReply().session();
     }
 
     /** Executes the batch of the {@link TopicService}, or returns the outcome of an earlier attempt. */

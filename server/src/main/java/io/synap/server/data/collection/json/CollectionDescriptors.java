@@ -26,6 +26,7 @@ import io.synap.protocol.table.RespArgumentType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.value.DatabaseParameter;
+import io.synap.server.data.transaction.TransactionDescriptors;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,7 +56,8 @@ public final class CollectionDescriptors {
             .withRetrySafety(RetrySafety.IN_SESSION);
     static final CommandSpec REDIS_CALL_RO = redisCallSpec(
                     "redis.call_ro", "Executes a command of the Redis protocol that only reads.")
-            .flagged(RedisCommandFlag.READONLY);
+            .flagged(RedisCommandFlag.READONLY)
+            .with(CommandTrait.IN_TRANSACTION);
     static final CommandSpec SCRIPT_FLUSH = scriptAdminSpec("flush", "Removes all scripts from the cache.")
             .returns(integer("cleared", "How many scripts were removed."));
     static final CommandSpec SCRIPT_KILL = scriptAdminSpec("kill", "Stops the long scripts that have not written.")

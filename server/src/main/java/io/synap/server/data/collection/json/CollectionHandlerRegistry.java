@@ -13,6 +13,8 @@ import io.synap.server.core.dispatch.CommandScatter;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.data.transaction.OpenTransactionRegistry;
+import io.synap.server.data.transaction.TransactionHandlers;
 import io.synap.server.transport.http.HttpRouteBinder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -56,7 +58,7 @@ public final class CollectionHandlerRegistry {
                         key -> cardinality(key, client)));
             });
         }
-        new TransactionHandlers(executor, limits, bridgeHandlers, shared.transactions()).register();
+        new TransactionHandlers(executor, limits, bridgeHandlers::resolveStep, shared.transactions()).register();
     }
 
     public void register(HttpRouteBinder routes) {

@@ -1,7 +1,11 @@
 package io.synap.server.data.collection.json;
 
+import static io.synap.server.core.value.JsonArgumentParser.parseInteger;
+import static io.synap.server.core.value.JsonArgumentParser.parseText;
+import static io.synap.server.core.value.JsonArgumentParser.parseValue;
+import static io.synap.server.core.value.JsonArgumentParser.plainText;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.RespArgumentType;
@@ -186,45 +190,6 @@ final class JsonToRespTranslator {
 
     private JsonNode requireArray(String name) {
         return payload.array(name, limits.batchMax());
-    }
-
-    /** Reads a value as kv.set does. Bytes can also be given as the base64 object that results use. */
-    static byte[] parseValue(JsonNode node, NativeByteString scratch) {
-        if (isBase64(node)) {
-            ValueJsonCodec.read(JsonObjectReader.of(node), scratch);
-        } else {
-            ValueJsonCodec.read(node, scratch);
-        }
-        return scratch.toArray();
-    }
-
-    private static boolean isBase64(JsonNode node) {
-        return node.size() == 2
-                && node.has("value_base64")
-                && node.path("encoding").asText().equals("base64");
-    }
-
-    static byte[] parseText(String name, JsonNode node, NativeByteString scratch) {
-        if (isBase64(node)) {
-            return parseValue(node, scratch);
-        }
-        JsonObjectReader.copyValue(node, name, scratch);
-        return scratch.toArray();
-    }
-
-    /** Returns a node as text. Paths, queries and clients without 64-bit integers send numbers as text. */
-    private static String plainText(JsonNode node) {
-        return node instanceof BinaryNode bytes
-                ? new String(bytes.binaryValue(), StandardCharsets.UTF_8)
-                : node.asText();
-    }
-
-    static long parseInteger(String name, JsonNode node) {
-        try {
-            return Long.parseLong(plainText(node));
-        } catch (NumberFormatException e) {
-            throw invalidField(name, "an integer of 64 bits");
-        }
     }
 
     private byte[] parseCount(String name, JsonNode node) {

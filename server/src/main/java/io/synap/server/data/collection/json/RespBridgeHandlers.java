@@ -10,6 +10,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
@@ -25,15 +26,20 @@ import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.DatabaseParameter;
+import io.synap.server.core.value.JsonArgumentParser;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
+import io.synap.server.data.transaction.RedisStepResolver;
+import io.synap.server.data.transaction.RedisStepResolver.RedisStep;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -121,11 +127,23 @@ public final class RespBridgeHandlers {
         return bridge;
     }
 
-    IdempotentRequestExecutor idempotentExecutor() {
-        return idempotentExecutor;
+    /** Implements {@link RedisStepResolver}. */
+    Optional<RedisStep> resolveStep(CommandSpec command, JsonObjectReader payload) {
+        if (!PASS_THROUGH_COMMANDS.contains(command)) {
+            return Optional.ofNullable(RespCommandMappings.find(command.name()))
+                    .map(mapping ->
+                            new RedisStep(command, translate(mapping, payload).keys(), usesUnnamedKeys(command)));
+        }
+        List<byte[]> arguments = passThroughArguments(payload);
+        CommandSpec carried = passThroughSpec(command, arguments);
+        if (runsOutsideShards(carried)) {
+            throw RedisStepResolver.notAllowedError(carried.redisName());
+        }
+        var _ = connectionState(payload);
+        return Optional.of(new RedisStep(carried, commandBridge().keys(arguments), usesUnnamedKeys(carried)));
     }
 
-    JsonToRespTranslator translate(RespCommandMapping mapping, JsonObjectReader payload) {
+    private JsonToRespTranslator translate(RespCommandMapping mapping, JsonObjectReader payload) {
         return new JsonToRespTranslator(mapping, payload, limits, scratch);
     }
 
@@ -159,9 +177,7 @@ public final class RespBridgeHandlers {
                 ConnectionState.DEFAULT,
                 idempotencySessionFor(spec));
         BiConsumer<ResultEncoder, RespReplyTree> writer = (out, value) -> {
-            if (accessor.transaction().dryRun() == null) {
-                counts.count(mapping);
-            }
+            counts.count(mapping);
             if (value.isNull() && mustExist) {
                 String key = JsonObjectReader.shorten(Objects.requireNonNullElse(payload.displayText("key"), ""));
                 throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key '" + key + "', or no such item in it");
@@ -256,6 +272,10 @@ public final class RespBridgeHandlers {
                 connection,
                 runsOutsideShards(spec) ? null : idempotencySessionFor(passThroughCommand));
         executeAndRespond(request, call, (out, value) -> {
+            // A script may return the errors that it has caught.
+            if (spec.family() != CommandFamily.SCRIPT) {
+                reportRefusedItems(call, value);
+            }
             out.beginObject().name("result");
             if (returnsRawResp) {
                 ValueJsonCodec.writeValue(out, replyBuffer.address(), replyBuffer.length());
@@ -266,8 +286,17 @@ public final class RespBridgeHandlers {
         });
     }
 
+    /** A command on a batch, such as QACK, replies with an error for each element that has failed. */
+    private static void reportRefusedItems(CommandCall call, RespReplyTree reply) {
+        for (int i = 0; i < reply.elements().size(); i++) {
+            if (reply.at(i).isError()) {
+                call.onItemRefused(i, reply.at(i).error());
+            }
+        }
+    }
+
     /** @throws SynapException if the database or the version of RESP does not exist */
-    static ConnectionState connectionState(JsonObjectReader payload) {
+    private static ConnectionState connectionState(JsonObjectReader payload) {
         long version = payload.integer(CollectionDescriptors.RESP, 3);
         if (!CollectionDescriptors.RESP.isInRange(version)) {
             throw JsonObjectReader.invalid("'resp' must be 2 or 3");
@@ -303,10 +332,10 @@ public final class RespBridgeHandlers {
         return !value.isError();
     }
 
-    List<byte[]> passThroughArguments(JsonObjectReader payload) {
+    private List<byte[]> passThroughArguments(JsonObjectReader payload) {
         List<byte[]> arguments = new ArrayList<>();
         payload.array(CollectionDescriptors.ARGS, limits.batchMax())
-                .forEach(argument -> arguments.add(JsonToRespTranslator.parseValue(argument, scratch)));
+                .forEach(argument -> arguments.add(JsonArgumentParser.parseValue(argument, scratch)));
         return arguments;
     }
 
@@ -315,7 +344,7 @@ public final class RespBridgeHandlers {
      *
      * @throws SynapException if that command is unknown or cannot be passed through
      */
-    static CommandSpec passThroughSpec(CommandSpec passThroughCommand, List<byte[]> arguments) {
+    private static CommandSpec passThroughSpec(CommandSpec passThroughCommand, List<byte[]> arguments) {
         String name = arguments.isEmpty() ? "" : new String(arguments.getFirst(), StandardCharsets.UTF_8);
         CommandSpec spec = CommandCatalogue.ofRedis(name.toUpperCase(Locale.ROOT));
         if (spec == null) {
@@ -335,7 +364,7 @@ public final class RespBridgeHandlers {
     }
 
     /** Returns the shards of the names as a mask; bit i is shard i. */
-    long shardMaskOf(List<byte[]> names) {
+    private long shardMaskOf(List<byte[]> names) {
         long shards = 0;
         for (byte[] name : names) {
             shards |= 1L << HashSlots.shardOf(scratch.set(name).address(), name.length);
@@ -381,12 +410,12 @@ public final class RespBridgeHandlers {
      * Whether a command is executed outside the shards and by another thread, so that no shard transaction can contain
      * it.
      */
-    static boolean runsOutsideShards(CommandSpec spec) {
+    private static boolean runsOutsideShards(CommandSpec spec) {
         return spec.redisName().equals("FUNCTION");
     }
 
     /** Whether a command can need shards that its arguments do not name: a script, SORT, or a command on all keys. */
-    static boolean usesUnnamedKeys(CommandSpec spec) {
+    private static boolean usesUnnamedKeys(CommandSpec spec) {
         return spec.family() == CommandFamily.SCRIPT
                 || spec.redisName().startsWith("SORT")
                 || (spec.domain() == PermissionDomain.KV
@@ -515,11 +544,11 @@ public final class RespBridgeHandlers {
         for (byte octet : respReply) {
             // In JSON a control character takes six bytes. Quotes, backslashes and non-ASCII bytes count as two.
             escaped += octet >= 0 && octet < ' '
-                    ? TransactionStepCall.ESCAPED_BYTES
+                    ? JsonResultEncoder.ESCAPED_BYTES_MAX
                     : octet < 0 || octet == '"' || octet == '\\' ? 2 : 1;
         }
         // The JSON encoder reserves space for worst-case escaping, and its output is copied once more for the socket.
-        long heap = (2L + TransactionStepCall.ESCAPED_BYTES) * respReply.length + 2 * escaped;
+        long heap = (2L + JsonResultEncoder.ESCAPED_BYTES_MAX) * respReply.length + 2 * escaped;
         return escaped > limits.replyBytesMax() ? RequestHeapBudget.GLOBAL.bytesMax() + 1 : heap;
     }
 

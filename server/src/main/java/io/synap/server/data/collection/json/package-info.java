@@ -1,4 +1,4 @@
-/** Named (JSON and protobuf) commands for collections, scripts and transactions. They delegate to the RESP handlers. */
+/** Named (JSON and protobuf) commands for collections and scripts. They delegate to the RESP handlers. */
 @NullMarked
 package io.synap.server.data.collection.json;
 

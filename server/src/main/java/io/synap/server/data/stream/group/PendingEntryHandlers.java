@@ -138,7 +138,7 @@ public final class PendingEntryHandlers {
             // The two zeros mean no count limit and no rate limit.
             OperationOutcome outcome =
                     deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
-            OperationOutcomes.writeItems(call.out(), "offset", offsetTexts, OperationOutcomes.checked(outcome));
+            OperationOutcomes.writeItems(call, "offset", offsetTexts, OperationOutcomes.checked(outcome));
             return;
         }
         if (fields.flag(SharedGroupDescriptors.RESUME)) {

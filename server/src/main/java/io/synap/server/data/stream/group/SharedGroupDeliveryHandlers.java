@@ -174,8 +174,7 @@ public final class SharedGroupDeliveryHandlers {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
         adapter.requireLogCapacity(RECEIPT_LOG_BYTES * receipts.size() + error.length());
-        OperationOutcomes.writeItems(
-                call.out(), "receipt", receipts, OperationOutcomes.checked(operation.executeBatch()));
+        OperationOutcomes.writeItems(call, "receipt", receipts, OperationOutcomes.checked(operation.executeBatch()));
     }
 
     private static void addReceipt(SharedGroupDeliveryService operation, String receipt) {

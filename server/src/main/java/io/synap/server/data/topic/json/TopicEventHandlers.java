@@ -174,8 +174,12 @@ final class TopicEventHandlers {
             return Math.floorMod(roundRobin, topic.partitions());
         }
         // The partition must be in a given shard group if another event of the batch has determined it, or if the
-        // request cannot be forwarded: it has already been forwarded, or comes from an in-process client (id 0).
-        boolean isGroupFixed = fixedPartition != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
+        // request cannot be forwarded: it has already been forwarded, is a transaction, or comes from an in-process
+        // client (id 0).
+        boolean isGroupFixed = fixedPartition != KEYLESS
+                || call.isFromOtherGroup()
+                || call.isTransactionStep()
+                || call.clientId() == 0;
         int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owningShardGroup(topic, fixedPartition);
         int partition = 0;
         for (int tried = 0; tried < topic.partitions(); tried++) {

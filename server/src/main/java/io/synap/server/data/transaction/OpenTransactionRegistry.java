@@ -1,4 +1,4 @@
-package io.synap.server.data.collection.json;
+package io.synap.server.data.transaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.data.transaction.Condition.KeyVersion;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -42,17 +43,13 @@ public final class OpenTransactionRegistry {
     /** A command in a transaction. */
     record Step(String command, JsonNode payload) {}
 
-    /** The version that a key must have; 0 if it must be absent. */
-    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    record Watched(byte[] key, long version) {}
-
     /**
      * The queued commands and watched keys of one client. Guarded by the registry until
      * {@link OpenTransactionRegistry#removeForExecution}.
      */
     static final class OpenTransaction {
         final List<Step> steps = new ArrayList<>();
-        final List<Watched> watched = new ArrayList<>();
+        final List<KeyVersion> watched = new ArrayList<>();
 
         /** Whether MULTI was sent; false while the client only watches keys. */
         private boolean isQueueing;
@@ -70,7 +67,7 @@ public final class OpenTransactionRegistry {
     private long bytes;
     private long lastSweepMillis;
 
-    OpenTransactionRegistry abortingOnLeaderChange(DataNode node) {
+    public OpenTransactionRegistry abortingOnLeaderChange(DataNode node) {
         node.onRoleChange(() -> {
             if (node.isNonLeaderMember()) {
                 abortAll();
@@ -115,10 +112,10 @@ public final class OpenTransactionRegistry {
         transactions.values().forEach(transaction -> abort(transaction, "the leader has changed"));
     }
 
-    synchronized void watch(Owner owner, List<Watched> keys, int keysMax, long now) {
+    synchronized void watch(Owner owner, List<KeyVersion> keys, int keysMax, long now) {
         OpenTransaction transaction = findOrAdd(owner, now);
         long size = keys.stream()
-                .mapToLong(watchedKey -> NODE_BYTES + (long) watchedKey.key().length)
+                .mapToLong(watchedKey -> NODE_BYTES + (long) watchedKey.key().length())
                 .sum();
         reserveBytesOrAbort(transaction, transaction.watched.size() + keys.size() <= keysMax, size);
         transaction.watched.addAll(keys);

@@ -1,15 +1,18 @@
-package io.synap.server.data.collection.json;
+package io.synap.server.data.transaction;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -23,15 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param sizeMax the size that the results of the whole transaction may have
  */
 record TransactionStepCall(
+        CommandExecutor executor,
         CommandCall transactionCall,
+        TransactionRunner.OnError onError,
         ResourceAccessFilter accessFilter,
         JsonObjectReader payload,
         ResultEncoder out,
         int sizeMax)
         implements CommandCall {
-    /** The most characters that JSON needs for a byte. */
-    static final int ESCAPED_BYTES = 6;
-
     @Override
     public ClientIdentity identity() {
         return transactionCall.identity();
@@ -54,7 +56,7 @@ record TransactionStepCall(
     public void stream(LargeValueBody body) {
         try {
             int length = body.value().length();
-            ensureCapacity((long) ESCAPED_BYTES * length);
+            ensureCapacity((long) JsonResultEncoder.ESCAPED_BYTES_MAX * length);
             NativeByteString value = new NativeByteString();
             body.value().copy(0, length, value.reserve(length));
             boolean isOctets = body.form() == LargeValueBody.Form.OCTETS;
@@ -93,6 +95,25 @@ record TransactionStepCall(
     @Override
     public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         var _ = poll.write(out, /* isLastAttempt= */ true);
+    }
+
+    @Override
+    public boolean isTransactionStep() {
+        return true;
+    }
+
+    @Override
+    public void onItemRefused(int index, SynapException error) {
+        if (onError == TransactionRunner.OnError.ROLL_BACK) {
+            throw new StepErrors.RefusedItemException(index, error);
+        }
+    }
+
+    @Override
+    public void afterCommit(Runnable action) {
+        ShardAccessor accessor = executor.access();
+        accessor.transaction().afterCommit(position -> executor.commitBarrier().await(position, action));
+        accessor.countPublishAsEffect();
     }
 
     @Override

@@ -1,11 +1,11 @@
-package io.synap.server.data.collection.json;
+package io.synap.server.data.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.server.data.collection.json.OpenTransactionRegistry.Owner;
-import io.synap.server.data.collection.json.OpenTransactionRegistry.Step;
+import io.synap.server.data.transaction.OpenTransactionRegistry.Owner;
+import io.synap.server.data.transaction.OpenTransactionRegistry.Step;
 import org.junit.jupiter.api.Test;
 
 class OpenTransactionRegistryTest {

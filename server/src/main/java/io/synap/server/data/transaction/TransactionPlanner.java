@@ -1,0 +1,141 @@
+package io.synap.server.data.transaction;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.dispatch.RequestShards;
+import io.synap.server.core.value.JsonArgumentParser;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.transaction.OpenTransactionRegistry.Step;
+import io.synap.server.data.transaction.RedisStepResolver.RedisStep;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Validates the steps of a transaction before any shard is locked: their names, fields and permissions. It also finds
+ * their shards. Confined to one event loop.
+ */
+final class TransactionPlanner {
+    private final CommandExecutor executor;
+    private final RedisStepResolver redisSteps;
+    private final ConditionParser conditions;
+    private final NativeByteString scratch = new NativeByteString();
+
+    TransactionPlanner(CommandExecutor executor, RedisStepResolver redisSteps, ConditionParser conditions) {
+        this.executor = executor;
+        this.redisSteps = redisSteps;
+        this.conditions = conditions;
+    }
+
+    /**
+     * @param isFirstAccessCheck false if the commands have passed access control when they were queued
+     * @throws SynapException an error that names the first invalid step
+     */
+    List<PlannedStep> plan(List<Step> steps, boolean isFirstAccessCheck) {
+        List<PlannedStep> planned = new ArrayList<>(steps.size());
+        for (Step step : steps) {
+            try {
+                planned.add(
+                        step.command().equals(RequestShards.CONDITION_STEP)
+                                ? planRequirement(step)
+                                : planCommand(step, isFirstAccessCheck));
+            } catch (SynapException e) {
+                throw StepErrors.inStep(planned.size(), step.command(), e);
+            }
+        }
+        return planned;
+    }
+
+    private PlannedStep planRequirement(Step step) {
+        return new PlannedStep.Requirement(conditions.parseRequirement(
+                JsonObjectReader.of(step.payload()),
+                executor.currentReply().identity().permissions()));
+    }
+
+    PlannedStep.Command planCommand(Step step, boolean isFirstAccessCheck) {
+        CommandRegistry.Entry command = executor.registry().find(step.command());
+        if (command == null) {
+            throw executor.registry().unknownCommandError(step.command());
+        }
+        CommandSpec spec = command.spec();
+        if (!canBeStep(spec)) {
+            throw RedisStepResolver.notAllowedError(spec.name());
+        }
+        JsonObjectReader payload = JsonObjectReader.of(step.payload()).allowOnly(command.payloadSchema());
+        RedisStep resolved = redisSteps
+                .resolve(spec, payload)
+                .orElseGet(() -> new RedisStep(spec, names(spec, payload), /* usesUnnamedKeys= */ false));
+        authorize(resolved.effective(), resolved.keys(), isFirstAccessCheck);
+        long shards = 0;
+        // A channel has no shard, and the shards of a topic depend on its partition count.
+        if (!takes(spec, ResourceKind.TOPIC) && !takes(spec, ResourceKind.CHANNEL)) {
+            for (byte[] name : resolved.keys()) {
+                shards |= 1L << HashSlots.shardOf(scratch.set(name).address(), name.length);
+            }
+        }
+        // Halve the heap estimate, which counts two bytes per character.
+        long bytes = OpenTransactionRegistry.estimateHeapBytes(step.payload()) / 2;
+        return new PlannedStep.Command(
+                command, resolved.effective(), payload, resolved.keys(), shards, bytes, resolved.usesUnnamedKeys());
+    }
+
+    private static boolean canBeStep(CommandSpec spec) {
+        boolean namesKeys = spec.domain() == PermissionDomain.KV
+                && !spec.resourceArguments().isEmpty();
+        return (namesKeys || spec.retrySafety() == RetrySafety.IN_SESSION || spec.has(CommandTrait.IN_TRANSACTION))
+                && !spec.has(CommandTrait.NOT_IN_TRANSACTION);
+    }
+
+    /** Whether the command has an argument for a resource of this kind. */
+    static boolean takes(CommandSpec spec, ResourceKind kind) {
+        return spec.resourceArguments().stream().anyMatch(argument -> argument.resource() == kind);
+    }
+
+    private void authorize(CommandSpec spec, List<byte[]> names, boolean isFirstAccessCheck) {
+        PendingReply client = executor.currentReply();
+        if (isFirstAccessCheck) {
+            executor.accessControl().check(spec, client);
+        } else {
+            executor.accessControl().recheckPermissions(spec, client);
+        }
+        ResourceAccessFilter accessFilter =
+                ResourceAccessFilter.of(spec, client.identity().permissions());
+        names.forEach(name -> accessFilter.require(scratch.set(name)));
+    }
+
+    /** Returns the resources of a command. A field holds one name, a list of names, or key-value pairs in any form. */
+    private List<byte[]> names(CommandSpec spec, JsonObjectReader payload) {
+        List<byte[]> names = new ArrayList<>();
+        for (CommandSpec.ResourceArgument name : spec.resourceArguments()) {
+            JsonNode node = payload.find(name.argument());
+            // Skip absent fields, and the name of a consumer group if the command names another resource too.
+            if (node == null
+                    || node.isNull()
+                    || (name.resource() == ResourceKind.GROUP
+                            && spec.resourceArguments().size() > 1)) {
+                continue;
+            }
+            if (node.isObject()) {
+                node.fieldNames()
+                        .forEachRemaining(key -> names.add(scratch.set(key).toArray()));
+                continue;
+            }
+            for (JsonNode element : node.isArray() ? node : List.of(node)) {
+                JsonNode key = element.isObject() ? element.path("key") : element.isArray() ? element.path(0) : element;
+                names.add(JsonArgumentParser.parseText(name.argument(), key, scratch));
+            }
+        }
+        return names;
+    }
+}
