@@ -240,9 +240,8 @@ public enum ErrorCode {
     }
 
     /**
-     * Whether the error refuses a valid command because of a limit, a quota or the state of the server. Later commands
-     * of the same transaction then write nothing, because they might delete data that the refused command should have
-     * stored.
+     * Whether the error refuses a valid command because of a limit, a quota or the state of the server. Such an error
+     * rolls back a transaction or script, whose later commands might delete data that the refused one should have stored.
      */
     public boolean isCapacityRefusal() {
         return switch (this) {

@@ -3,7 +3,6 @@ package io.synap.server.core.node;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
-import io.synap.engine.stream.GroupDeliveryForecast;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
@@ -25,10 +24,9 @@ import org.jspecify.annotations.Nullable;
  * load failed, the retry throws HISTORY_UNAVAILABLE or HISTORY_UNREADABLE. A request that misses again also pins its
  * earlier ranges, so it completes however small the cache is.
  *
- * <p>A transaction can only be retried as a whole, which is impossible after its first change. A
- * {@link TransactionDryRun} therefore triggers the misses beforehand. A <em>late</em> miss is one that the dry run has not
- * foreseen. It suspends a script if possible, and otherwise the thread waits for the disk. The load limit never refuses
- * a late miss, because the earlier changes would remain.
+ * <p>A miss is <em>late</em> if its transaction has already had an effect. A script is then suspended if possible, and
+ * retries only that command. Otherwise the transaction is rolled back, and repeated after the load. The thread waits for
+ * the disk only if that is impossible too: after an external effect, or if the events exceed the load limit.
  */
 public final class HistoryReader {
     private final ShardAccessor access;
@@ -46,9 +44,6 @@ public final class HistoryReader {
     private boolean hasBegunCommand;
 
     private boolean suspendsOnLateMiss;
-
-    /** Whether the work of {@link #runWithPinnedEvents} is running. */
-    private boolean isDeliveryPlanned;
 
     /**
      * Whether a transaction has received the error of {@link #retryLoad}. Its remaining commands get the error too;
@@ -71,27 +66,35 @@ public final class HistoryReader {
     public void endScriptCommand() {
         suspendsOnLateMiss = false;
         // If the script can no longer restart, the command will not run again, so its ranges are no longer needed.
-        needsPreviousRanges &= !isTooLateToRetry();
+        needsPreviousRanges &= !isLate() || isRepeatable();
     }
 
-    /** Whether the current request is being retried after a load. */
-    public boolean isRetrying() {
-        return retryLoad != null && needsPreviousRanges;
+    /** Whether the current command of a script is retried on its own after a miss, while the script is suspended. */
+    public boolean suspendsScript() {
+        return suspendsOnLateMiss && isLate();
     }
 
-    /** Whether the transaction has had effects or was paused, so that it cannot be retried after a load. */
-    public boolean isTooLateToRetry() {
+    private boolean isLate() {
         return access.transaction.hasEffects() || access.transaction.wasPaused;
+    }
+
+    /** A transaction that has waited for the disk is not repeated, because it would wait again. */
+    private boolean isRepeatable() {
+        return access.transaction.isRepeatable() && !access.transaction.hasBlockedOnHistory;
     }
 
     /** Decides whether the thread waits for these ranges. If so, it also waits for the command's further misses. */
     private boolean blocksOnMiss(List<HistoryFileRange> ranges) {
-        if (!isTooLateToRetry()) {
+        if (!isLate()) {
             return false;
         }
         // A retried command needs all its ranges at once, but a waiting thread only needs one slice at a time.
-        suspendsOnLateMiss = suspendsOnLateMiss && createMiss(ranges).isWithinStoreLimits();
-        return !suspendsOnLateMiss;
+        if ((suspendsOnLateMiss || isRepeatable()) && createMiss(ranges).isWithinStoreLimits()) {
+            return false;
+        }
+        suspendsOnLateMiss = false;
+        access.transaction.hasBlockedOnHistory = true;
+        return true;
     }
 
     /**
@@ -173,7 +176,7 @@ public final class HistoryReader {
             return;
         }
         var _ = readHandlingMiss(() -> {
-            shard.streams().history().stage(operation, access.now(), forecast());
+            shard.streams().history().stage(operation, access.now());
             return 0;
         });
     }
@@ -217,17 +220,8 @@ public final class HistoryReader {
             if (!load.isPinned()) {
                 throw recordMissAndCreateError(ranges);
             }
-            isDeliveryPlanned = true;
             work.run();
-        } finally {
-            isDeliveryPlanned = false;
         }
-    }
-
-    /** Returns the forecast of the dry run, if there is one. A delivery that was planned must not advance it again. */
-    private @Nullable GroupDeliveryForecast forecast() {
-        TransactionDryRun dryRun = access.transaction.dryRun;
-        return dryRun == null || isDeliveryPlanned ? null : dryRun.deliveryForecast;
     }
 
     /** Collects the ranges of the sealed events that an operation would deliver, see {@link #runWithPinnedEvents}. */
@@ -238,7 +232,7 @@ public final class HistoryReader {
         // before use.
         history.forceCacheMisses(true);
         try {
-            history.stage(operation, access.now(), forecast());
+            history.stage(operation, access.now());
         } catch (HistoryFileCacheMissException e) {
             collectedRanges.addAll(e.ranges());
         } finally {

@@ -32,7 +32,8 @@ public final class IdempotentRequestExecutor {
 
     /**
      * Runs the work and returns its reply, or returns the stored reply of an earlier execution. The lowest shard stores
-     * the reply if the work changed something, or if another attempt can still arrive.
+     * the reply if the work changed something, or if another attempt can still arrive. Work that has called {@link
+     * ShardAccessor#openJournal} is rolled back if it throws.
      *
      * @param session null if the request belongs to no session
      * @param shards the shards that the request names, which are the same for a retry; bit i is shard i
@@ -69,7 +70,7 @@ public final class IdempotentRequestExecutor {
         ShardTransaction transaction = access.transaction();
         try {
             if (session == null) {
-                return work.get();
+                return runWork(work);
             }
             // The probe is a REMEMBER operation without a reply; it only serves to look up the request in the session.
             long probe = encodeRememberOperation(session, command, new byte[0]);
@@ -82,7 +83,7 @@ public final class IdempotentRequestExecutor {
             boolean remembersNoOp = false;
             byte[] reply = new byte[0];
             try {
-                reply = work.get();
+                reply = runWork(work);
                 // A long script was suspended with its transaction still open, so store its reply and commit when it
                 // ends. Otherwise, record a request that wrote nothing if a delayed duplicate must not execute.
                 if (transaction.wasPaused) {
@@ -109,6 +110,21 @@ public final class IdempotentRequestExecutor {
             if (!transaction.wasPaused) {
                 access.commit();
             }
+        }
+    }
+
+    /** Ends the work's journal, because the stored reply that follows must not be undone. */
+    private byte[] runWork(Supplier<byte[]> work) {
+        if (access.transaction().isReversible()) {
+            // The request is a command of another transaction, which decides about the rollback.
+            return work.get();
+        }
+        try {
+            byte[] reply = work.get();
+            access.commitJournal();
+            return reply;
+        } finally {
+            access.rollBack();
         }
     }
 

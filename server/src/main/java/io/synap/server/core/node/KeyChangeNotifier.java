@@ -74,6 +74,10 @@ public final class KeyChangeNotifier {
 
     KeyChangeNotifier() {}
 
+    boolean isUsed() {
+        return isUsed;
+    }
+
     void markUsed() {
         if (!isUsed) {
             isUsed = true;
@@ -107,17 +111,17 @@ public final class KeyChangeNotifier {
     }
 
     /** Notifies a cache of the next change of a name. */
-    public void track(Cache cache, long name, int length) {
-        int shard = HashSlots.shardOf(name, length);
+    public void track(Cache cache, byte[] name) {
+        int shard = HashSlots.shardOf(name);
         while (trackingObservers.bytes() > TRACKED_BYTES_MAX) {
             if (trackingObservers.evict(nextEvictionShard.getAndIncrement() & HashSlots.SHARDS - 1)) {
                 LimitHitCounter.TRACKED_KEYS.recordHit();
             }
         }
-        trackingObservers.add(shard, Bytes.of(RawMemory.toArray(name, length)), cache);
+        trackingObservers.add(shard, Bytes.of(name), cache);
     }
 
-    /** Called under the shard's lock after an operation has changed the shard. */
+    /** Called under the shard's lock when an operation has changed the shard, and can no longer be rolled back. */
     void onApplied(int shard, long operation) {
         if (isUsed && (watchObservers.hasAny(shard) || !caches.isEmpty())) {
             notifyObservers(shard, operation);

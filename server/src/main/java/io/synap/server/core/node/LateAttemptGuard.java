@@ -153,7 +153,9 @@ public final class LateAttemptGuard {
                 throw new SynapException(
                         ErrorCode.SESSION_NUMBER_PASSED, "a later attempt of this request has already arrived");
             }
-            if (!attempt.isFirst()) {
+            // A fence must survive a rollback, so it cannot follow a reversible write. A shard that is written before
+            // its check holds only the exclusive groups of a room, and the room's shard has the fence.
+            if (!attempt.isFirst() && !shard.hasOpenJournal()) {
                 raiseFence(shard, attempt);
             }
         }

@@ -351,9 +351,9 @@ public final class NodeHistory {
         boolean isDiskFull = !hasDiskSpace();
         boolean isStalled = isStalled(fileStore);
         // Skip the checks if the disk is healthy and no room of the shard needs sealing, or if a transaction has
-        // already written and must not stop halfway.
+        // already written and cannot be rolled back.
         if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue())
-                || access.transaction.usesRelaxedAdmission()) {
+                || (access.transaction.hasWritten() && !access.transaction.isReversible())) {
             return;
         }
         CompletableFuture<Void> nextProgress = nextProgressSignal.get();
@@ -379,8 +379,8 @@ public final class NodeHistory {
                             + " is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms"
                             + " with history, or free space"));
         }
-        // Clients retry after this error, so it may only be thrown before the command has changed anything.
-        if (isStalled && !access.hasChanged()) {
+        // Clients retry after this error, so it may only be thrown if no change of the command remains.
+        if (isStalled && (!access.hasChanged() || access.transaction.isReversible())) {
             throw new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
                     "the disk has not written sealed events within persistence.history.read_timeout_millis; retry"

@@ -5,7 +5,7 @@ import io.synap.protocol.error.SynapException;
 
 /**
  * Marks a refusal caused by a restriction that Synap has and Redis lacks, where the error code alone does not show
- * that. A transaction written for Redis does not expect such a failure, so its later writes are refused too.
+ * that. A transaction written for Redis does not expect such a failure, so it is rolled back.
  */
 public final class RestrictionException extends SynapException {
     public RestrictionException(ErrorCode code, String message) {

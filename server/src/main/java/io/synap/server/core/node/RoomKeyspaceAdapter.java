@@ -79,13 +79,6 @@ public final class RoomKeyspaceAdapter {
         }
     }
 
-    /** Whether a room has this name, regardless of the client's permissions. Locks its shard. */
-    public boolean roomExists(long name, int length) {
-        boolean exists = access.openRoom(name, length) != null;
-        access.close();
-        return exists;
-    }
-
     boolean canSeeAnyRoom() {
         return permissions.allowsAny(PermissionDomain.STREAM, Permission.WATCH)
                 || permissions.allowsAny(PermissionDomain.STREAM, Permission.CONFIGURE);
@@ -112,7 +105,8 @@ public final class RoomKeyspaceAdapter {
         try {
             permissions.require(PermissionDomain.STREAM, permission, name);
         } catch (SynapException e) {
-            access.transaction.noteDeniedRoom(e);
+            // Redis has no permissions on rooms, so a transaction does not expect this error of a key command.
+            access.transaction.abort(e);
             throw e;
         }
         access.requireUnreservedRoom(Bytes.of(name));

@@ -1,7 +1,6 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.CpuCachePrefetcher;
-import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.family.OperationOutcome;
@@ -55,8 +54,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@link #write} passes admission control, locks the shard, checks the node's role again, applies the
  * operation, and appends it to the log before it unlocks. Between {@link #begin} and {@link #commit}, a
- * {@link ShardTransaction} holds several shards and logs one record. Operations, keys and entries are passed as native
- * addresses; in a set of shards, bit i is shard i.
+ * {@link ShardTransaction} holds several shards and logs one record; {@link #openJournal} makes it reversible. Operations,
+ * keys and entries are passed as native addresses; in a set of shards, bit i is shard i.
  *
  * <p>A refused write has changed nothing. An event loop does not wait for a long-running script, and gets
  * {@link ShardBusyException} instead. An unexpected exception while an operation is applied or logged stops the node,
@@ -206,37 +205,15 @@ public final class ShardAccessor {
     }
 
     /**
-     * Prepares an encoded operation in place: sets its keyspace event type and database, lets it exceed the value size
-     * limit if its transaction has already written, and checks that the cluster's feature level supports it.
+     * Prepares an encoded operation in place: sets its keyspace event type and database, and checks that the cluster's
+     * feature level supports it.
      */
     void prepareOperation(long operation) {
         applyPendingEventType(operation);
         if (database != 0 && OperationType.hasDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
-        if (transaction.hasEarlierCommandWritten() && canExceedValueLimit(operation)) {
-            EncodedOperation.allowOvershoot(operation);
-        }
         node.featureLevel().use(EncodedOperation.featureLevel(operation));
-    }
-
-    private boolean canExceedValueLimit(long operation) {
-        byte type = EncodedOperation.type(operation);
-        return type == OperationType.APPEND
-                || type == OperationType.SET_RANGE
-                || (OperationType.isKeyOperation(type)
-                        && EncodedOperation.valueLength(operation)
-                                > node.engine().valueBytesMax());
-    }
-
-    /**
-     * Returns the message size limit for the current command. It is raised after a transaction's first write, because a
-     * transaction cannot roll back and should not fail halfway.
-     */
-    public int messageLimit(int bytesMax) {
-        return transaction.hasEarlierCommandWritten()
-                ? EngineOptions.withOvershoot(bytesMax, node.engine().valueBytesMax())
-                : bytesMax;
     }
 
     private void applyPendingEventType(long operation) {
@@ -398,7 +375,15 @@ public final class ShardAccessor {
     void markChanged() {
         hasChanged = true;
         effectCount++;
-        effects().markChanged();
+        markRequestChanged();
+    }
+
+    private void markRequestChanged() {
+        if (transaction.journal.isOpen()) {
+            transaction.journal.hasChangedData = true;
+        } else {
+            effects().markChanged();
+        }
     }
 
     /** Attributes the following writes to a request; null unbinds them. */
@@ -609,7 +594,7 @@ public final class ShardAccessor {
 
     /** Whether keymiss notifications have subscribers. */
     public boolean notifiesMisses() {
-        return notifications.areMissEventsEnabled() && transaction.dryRun == null;
+        return notifications.areMissEventsEnabled();
     }
 
     /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
@@ -664,7 +649,7 @@ public final class ShardAccessor {
     /**
      * Begins a transaction by locking a set of shards; bit i is shard i. {@link #commit} must follow in a finally
      * block. Until then, reads and writes work as usual, the clock is frozen, and the applied operations are collected
-     * in one log record. There is no rollback, so a command must validate everything before its first write.
+     * in one log record. Without {@link #openJournal}, a command must validate everything before its first write.
      * Transactions nest.
      *
      * <p>A transaction locks further shards on demand, which can fail with {@link ShardBusyException}. Only the first
@@ -698,6 +683,87 @@ public final class ShardAccessor {
         }
     }
 
+    /**
+     * Makes the writes of the current transaction reversible, in every shard that it locks. Call it after {@link #begin},
+     * before the first write. The matching {@link #commit} keeps the writes, unless {@link #rollBack} comes first. A call
+     * in a transaction that {@linkplain ShardTransaction#isReversible is already reversible} has no effect.
+     */
+    public void openJournal() {
+        TransactionJournal journal = transaction.journal;
+        if (!journal.isOpen()) {
+            journal.open(transaction.depth);
+            journal.hadChanged = hasChanged;
+            journal.effectCountBefore = effectCount;
+        }
+    }
+
+    /**
+     * Undoes the writes since {@link #openJournal}, and drops their log operations, notifications, publications and
+     * deferred actions. The transaction keeps its shards, and {@link #commit} must follow; its reply still waits for the
+     * writes of others that it has read. Has no effect unless the transaction is reversible.
+     */
+    public void rollBack() {
+        TransactionJournal journal = transaction.journal;
+        if (!journal.isOpen()) {
+            return;
+        }
+        hasChanged = journal.hadChanged;
+        effectCount = journal.effectCountBefore;
+        long overcommitBytes = transaction.overcommitBytes;
+        try {
+            transaction.rollBack();
+        } catch (Throwable e) {
+            throw node.failStop(e);
+        }
+        admission.onRolledBack(overcommitBytes);
+    }
+
+    /** Ends the reversible part of the transaction, if it has one, and reports its writes. */
+    void commitJournal() {
+        TransactionJournal journal = transaction.journal;
+        if (!journal.isOpen()) {
+            return;
+        }
+        if (journal.hasChangedData) {
+            effects().markChanged();
+        }
+        try {
+            journal.commit();
+        } catch (Throwable e) {
+            throw node.failStop(e);
+        }
+    }
+
+    /**
+     * Runs an action that reports a write, such as counting it in a metric: at once, or in a reversible transaction at its
+     * commit, while the shards are still locked. A rollback drops the action. It must not use the shards.
+     */
+    public void onCommit(Runnable action) {
+        if (transaction.journal.isOpen()) {
+            transaction.journal.defer(_ -> action.run(), 0);
+        } else {
+            action.run();
+        }
+    }
+
+    /** Like {@link #onCommit(Runnable)}, without an allocation. */
+    public void onCommit(LongConsumer action, long argument) {
+        if (transaction.journal.isOpen()) {
+            transaction.journal.defer(action, argument);
+        } else {
+            action.accept(argument);
+        }
+    }
+
+    /** Like {@link #onCommit(LongConsumer, long)}, for an encoded operation whose memory the caller reuses. */
+    public void onCommitOfOperation(LongConsumer action, long operation) {
+        onCommit(
+                action,
+                transaction.journal.isOpen()
+                        ? transaction.copyToChunk(operation, EncodedOperation.length(operation))
+                        : operation);
+    }
+
     /** Ends a transaction. The outermost one appends its record and releases the locks. */
     public void commit() {
         commit(/* onlyReadKeys= */ false);
@@ -710,6 +776,16 @@ public final class ShardAccessor {
      *     {@code openEntry} methods. Its reply then waits only for the writes to those keys, not for their shards
      */
     public void commit(boolean onlyReadKeys) {
+        try {
+            if (transaction.journal.depth == transaction.depth) {
+                commitJournal();
+            }
+        } finally {
+            leaveTransaction(onlyReadKeys);
+        }
+    }
+
+    private void leaveTransaction(boolean onlyReadKeys) {
         if (--transaction.depth > 0) {
             return;
         }
@@ -737,9 +813,9 @@ public final class ShardAccessor {
         }
     }
 
-    /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of an earlier step */
-    public void admitTransactionWrite(boolean addsData) {
-        transaction.admitWriteCommand(transactionLimit(), addsData);
+    /** @throws SynapException LIMIT_REACHED if the transaction has written so much that no further command may write */
+    public void admitTransactionWrite() {
+        transaction.admitWriteCommand(transactionLimit());
     }
 
     public TransactionSizeLimit transactionLimit() {
@@ -908,7 +984,7 @@ public final class ShardAccessor {
         effectCount++;
         boolean isCreation = outcome.number() == 1;
         if (!isCreation) {
-            effects().markChanged();
+            markRequestChanged();
         }
     }
 
@@ -971,11 +1047,6 @@ public final class ShardAccessor {
      */
     private void apply(Shard shard, long operation, OperationResultSink sink) {
         if (isInTransaction()) {
-            if (transaction.dryRun != null) {
-                // A dry run only finds the stream events that must be loaded from disk, so it aborts the command
-                // instead of writing.
-                throw transaction.dryRun.abortException(shard, operation);
-            }
             transaction.ensureUndeliveredNotRemoved(operation);
             transaction.requireRecordCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, /* isMemoryStable= */ false);
@@ -1051,23 +1122,6 @@ public final class ShardAccessor {
     }
 
     /**
-     * Admits the first write of a script, or a transaction that has a script and other writes.
-     *
-     * @param mayGrow whether its command can add data
-     * @throws SynapException OUT_OF_MEMORY, DISK_FULL
-     */
-    public void admitScript(boolean mayGrow) {
-        if (mayGrow) {
-            // As in Redis, require free memory. Otherwise a first write that adds nothing, such as an overwrite, would
-            // let all later writes exceed the maximum.
-            admitEntry(/* bytes= */ 1, /* sparedKey= */ 0, /* sparedLength= */ 0);
-        }
-        if (!transaction.isAdmitted) {
-            admission.admitScript();
-        }
-    }
-
-    /**
      * Checks that a write can be logged: the role allows writes, and the log and the disk have space.
      *
      * @throws SynapException as {@link DataNode#writeRefusal}; DISK_FULL if not even removals can be logged
@@ -1127,13 +1181,25 @@ public final class ShardAccessor {
      *     copied
      */
     OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean isMemoryStable) {
-        notifications.apply(shard, operation, now, outcome, sink);
+        TransactionJournal journal = transaction.journal;
+        if (journal.isOpen()) {
+            journal.beforeOperation(shard);
+            notifications.apply(shard, operation, now, outcome, sink);
+            journal.afterOperation(shard);
+        } else {
+            notifications.apply(shard, operation, now, outcome, sink);
+        }
         if (outcome.applied()) {
             if (!transaction.hasWritten()) {
                 transaction.hadDiskSpace = admission.hasDiskSpace();
             }
-            transaction.addToLogRecord(shard, operation, isMemoryStable || log == null);
-            node.keyChanges().onApplied(shard.index(), operation);
+            if (journal.isOpen()) {
+                // The commit reads the record to notify the observers of the keys, so it is needed even without a log.
+                transaction.addToLogRecord(shard, operation, isMemoryStable);
+            } else {
+                transaction.addToLogRecord(shard, operation, isMemoryStable || log == null);
+                node.keyChanges().onApplied(shard.index(), operation);
+            }
         } else if (outcome.deduplicated()) {
             walPositions.adoptShardPosition(shard.index());
         }

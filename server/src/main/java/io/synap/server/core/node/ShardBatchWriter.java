@@ -148,10 +148,6 @@ public final class ShardBatchWriter {
     void applyAll(OperationBatch batch, boolean isMemoryStable) {
         node.requireWritableRole();
         access.requireShardsServed(batch.shards());
-        if (access.transaction.dryRun != null) {
-            // A dry run only checks limits, so it aborts the command before any change.
-            throw access.transaction.dryRun.abortException();
-        }
         for (int i = 0; i < batch.count(); i++) {
             access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }

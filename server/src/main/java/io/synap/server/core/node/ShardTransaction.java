@@ -13,6 +13,7 @@ import io.synap.protocol.oplog.OperationType;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
+import io.synap.server.core.topology.ShardNotServedException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,16 +34,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A script is <em>suspended</em> when it yields its thread. Its transaction is then <em>paused</em>: {@link
  * ShardAccessor#pause} detaches it from the thread, and its shards stay locked.
  *
- * <p>There is no rollback. Three rules limit the harm of a refusal in the middle:
- *
- * <ul>
- *   <li>A {@link TransactionDryRun} finds the foreseeable refusals before the first change.
- *   <li>After the first write, the limits of memory, disk, rooms and groups are relaxed, so that the transaction can
- *       finish.
- *   <li>If a <em>step</em>, which is one command of EXEC, is still refused, the writes of later steps get the same
- *       error. They could otherwise remove data that the failed step did not store or return. A receive that is
- *       refused for capacity only forbids removing messages and events; see {@link #noteError}.
- * </ul>
+ * <p>EXEC, scripts and {@code transaction.run} make their transaction reversible with {@link ShardAccessor#openJournal}.
+ * An error that Redis also has leaves the earlier writes of EXEC or a script, as it does in Redis. A limit that only Synap
+ * has becomes the {@link #abortCause}, and whoever has opened the journal then rolls back. Any other transaction is one
+ * command, which validates everything before its first write.
  */
 public final class ShardTransaction {
     /** The set of all shards. */
@@ -54,12 +49,6 @@ public final class ShardTransaction {
     public static final String UNDELIVERED_EVENTS_MESSAGE =
             "the command could remove events whose read was refused (pending_max, memory.max);"
                     + " acknowledge pending events first";
-
-    /** The number of rooms or groups that a transaction may create above their limits once it has written. */
-    private static final int COUNT_OVERSHOOT_MAX = 16;
-
-    /** The number of commands that add data and may start above the {@link TransactionSizeLimit}. */
-    private static final int COMMANDS_ABOVE_LIMIT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_OVERHEAD_BYTES = 64;
@@ -76,9 +65,13 @@ public final class ShardTransaction {
 
     private static final int CHUNK_BYTES = 256 * 1024;
 
+    /** The number of commands whose cache misses one load serves. */
+    private static final int COLLECTED_MISSES_MAX = 64;
+
     final ShardTransactionLocks locks;
     final KeyspaceNotificationRecorder notifications;
     final WalRecordBuilder record = new WalRecordBuilder();
+    final TransactionJournal journal;
 
     /** The number of calls of {@link ShardAccessor#begin} without a commit. */
     int depth;
@@ -106,24 +99,16 @@ public final class ShardTransaction {
     /** The time that the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
     long historyWaitNanos;
 
-    /** The dry run in progress; null during real execution. */
-    @Nullable
-    TransactionDryRun dryRun;
+    /** Whether the thread has read stream events from disk itself, instead of retrying after a load. */
+    boolean hasBlockedOnHistory;
 
-    /** Whether later commands run even after one has failed, as in EXEC. */
-    private boolean continuesAfterErrors;
+    /** The first error that requires a rollback; null if there was none. */
+    private @Nullable SynapException abortCause;
 
-    /** The first error that forbids the writes of later steps; null if there was none. See {@link #noteError}. */
-    private @Nullable SynapException writeBlockingError;
+    /** The cache misses of the commands so far, see {@link #collectMiss}. */
+    private @Nullable HistoryMissException collectedMiss;
 
-    /** Whether {@link #writeBlockingError} comes from an earlier step, so that this step may not write. */
-    private boolean isBlockedByEarlierStep;
-
-    /**
-     * The error of a script's read that Redis would have served; null if there was none. Unlike {@link
-     * #writeBlockingError}, it already applies to the current step, through {@link #ensureNoFailedScriptRead}.
-     */
-    private @Nullable SynapException scriptReadError;
+    private int collectedMissCount;
 
     /**
      * The error of a queue receive or consumer group read that hit a capacity limit; null if there was none. While it
@@ -135,16 +120,7 @@ public final class ShardTransaction {
      * The rooms (streams) in which a consumer group read was refused for capacity. This transaction may not remove
      * their events. This also covers reads that skip a group without setting {@link #removalBlockingError}.
      */
-    final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
-
-    /** Whether an earlier command of this transaction has written. */
-    private boolean hasEarlierCommandWritten;
-
-    /** Whether the current command has published beyond a queue's capacity; reset by {@link #beginCommand}. */
-    private boolean hasQueueOvershoot;
-
-    /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
-    private int commandsAboveLimit;
+    private final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
     /** Whether a script in an idempotency session may be suspended, see {@link #setSuspensionAllowed}. */
     private boolean allowsSuspension;
@@ -168,28 +144,14 @@ public final class ShardTransaction {
     ShardTransaction(DataNode node) {
         locks = new ShardTransactionLocks(node);
         notifications = new KeyspaceNotificationRecorder(node.notifications());
+        journal = new TransactionJournal(node, record);
     }
 
-    /**
-     * Admits a write command against the transaction size limit.
-     *
-     * @param addsData whether the command adds data. A few such commands are admitted above the limit, because they may
-     *     store data that an earlier command has removed
-     * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
-     */
-    void admitWriteCommand(TransactionSizeLimit limit, boolean addsData) {
-        if (isBlockedByEarlierStep && writeBlockingError != null) {
-            throw writeBlockingError;
-        }
-        long bytes = record.bytes() + (long) OPERATION_OVERHEAD_BYTES * record.count();
-        if (addsData
-                && bytes > limit.bytesMax()
-                && bytes <= 2 * limit.bytesMax()
-                && commandsAboveLimit < COMMANDS_ABOVE_LIMIT_MAX) {
-            commandsAboveLimit++;
-            return;
-        }
-        limit.check(bytes, "the writes of the transaction or script");
+    /** @throws SynapException LIMIT_REACHED if the writes so far and their undo journals exceed the limit */
+    void admitWriteCommand(TransactionSizeLimit limit) {
+        limit.check(
+                record.bytes() + (long) OPERATION_OVERHEAD_BYTES * record.count() + journal.bytes(),
+                "the writes of the transaction or script");
     }
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
@@ -228,7 +190,7 @@ public final class ShardTransaction {
         }
     }
 
-    private long copyToChunk(long operation, int length) {
+    long copyToChunk(long operation, int length) {
         if (length > chunkEnd - chunkPosition) {
             long bytes = Math.max(CHUNK_BYTES, length);
             chunkPosition = MallocAllocator.allocate(bytes);
@@ -243,9 +205,14 @@ public final class ShardTransaction {
     /**
      * Runs an action after the transaction, with the log position that must be synced before a client may learn of the
      * transaction; 0 for none.
+     *
+     * @param onRollBack runs instead if the transaction is rolled back
      */
-    public void afterCommit(LongConsumer action) {
+    public void afterCommit(LongConsumer action, Runnable onRollBack) {
         afterCommitActions.add(action);
+        if (journal.isOpen()) {
+            journal.onRollBack(onRollBack);
+        }
     }
 
     /**
@@ -271,24 +238,9 @@ public final class ShardTransaction {
         return writtenShards != 0;
     }
 
-    /** The dry run in progress, during which a handler must have no effect; null if there is none. */
-    public @Nullable TransactionDryRun dryRun() {
-        return dryRun;
-    }
-
-    /**
-     * Whether the relaxed admission rules apply, which keep a transaction from stopping halfway. They also apply in a
-     * dry run.
-     */
-    boolean usesRelaxedAdmission() {
-        return writtenShards != 0 || dryRun != null;
-    }
-
-    /**
-     * Returns by how many the transaction may exceed the room and group count limits, so that it does not stop halfway.
-     */
-    public int allowedCountOvershoot() {
-        return hasWritten() ? COUNT_OVERSHOOT_MAX : 0;
+    /** Whether {@link ShardAccessor#openJournal} was called, and the writes can still be rolled back. */
+    public boolean isReversible() {
+        return journal.isOpen();
     }
 
     /**
@@ -297,36 +249,6 @@ public final class ShardTransaction {
      */
     public void markAdmitted() {
         isAdmitted = true;
-    }
-
-    /** Begins a command of EXEC or {@code transaction.run}, which runs even if an earlier command has failed. */
-    public void beginStep() {
-        continuesAfterErrors = true;
-        isBlockedByEarlierStep = writeBlockingError != null;
-        beginCommand();
-    }
-
-    /** Begins a command of a client's transaction or script. */
-    public void beginCommand() {
-        hasEarlierCommandWritten = hasWritten();
-        hasQueueOvershoot = false;
-    }
-
-    /**
-     * Whether an earlier command has written. The current command may then overshoot size limits and queue capacity,
-     * because a refusal would lose any data that the earlier command has removed.
-     */
-    public boolean hasEarlierCommandWritten() {
-        return hasEarlierCommandWritten;
-    }
-
-    public void noteQueueOvershoot() {
-        hasQueueOvershoot = true;
-    }
-
-    /** Whether the last command has published beyond the capacity of its queue. */
-    public boolean hasQueueOvershoot() {
-        return hasQueueOvershoot;
     }
 
     /**
@@ -352,57 +274,82 @@ public final class ShardTransaction {
     }
 
     /**
-     * Records an error of the current step. If it {@link #blocksLaterWrites}, the writes of later steps fail with it too. The
-     * current step may still write, so a script that catches the error can restore data that it has removed.
+     * Records the error of a command, and makes it the {@link #abortCause} if it is a limit that only Synap has. A
+     * program that is written for Redis does not expect such an error, and could go on to remove the data that the
+     * command has not stored or returned.
      *
      * @param isReceive whether the command was a queue receive or consumer group read. Its capacity refusal only
      *     forbids removing messages and events, because a later acknowledgement may free the capacity
+     * @param isInScript whether a script has called the command
      */
-    public void noteError(SynapException error, boolean isReceive) {
-        if (blocksLaterWrites(error, isReceive)) {
-            // Keep only the first error. A removal that failed because of an earlier refused receive does not block
-            // other writes.
-            if (continuesAfterErrors && writeBlockingError == null && !error.equals(removalBlockingError)) {
-                writeBlockingError = asPlainException(error);
-            }
-        } else if (depth > 0 && dryRun == null && error.code().isCapacityRefusal()) {
-            removalBlockingError = asPlainException(error);
+    public void noteError(SynapException error, boolean isReceive, boolean isInScript) {
+        ErrorCode code = error.code();
+        if (error instanceof RestrictionException
+                || code == ErrorCode.HISTORY_UNAVAILABLE
+                || code == ErrorCode.REPLY_TOO_LARGE
+                || code.kind() == ErrorCode.Kind.FAULT) {
+            abort(error);
+        } else if (code.isCapacityRefusal() && isReceive && depth > 0) {
+            removalBlockingError = new RestrictionException(code, String.valueOf(error.getMessage()));
+        } else if (code.isCapacityRefusal() && !isAlsoRefusedByRedis(error, isInScript)) {
+            abort(error);
+        }
+    }
+
+    /** Redis refuses a key of another node, any write on a replica, and the first write of a script if memory is full. */
+    private boolean isAlsoRefusedByRedis(SynapException error, boolean isInScript) {
+        return error instanceof ShardNotServedException
+                || (error.code() == ErrorCode.READ_ONLY && !hasWritten())
+                || (error.code() == ErrorCode.OUT_OF_MEMORY && isInScript && !hasWritten() && !isAdmitted);
+    }
+
+    /** Sets the {@link #abortCause}, unless there is one or the transaction is not reversible. */
+    public void abort(SynapException cause) {
+        if (abortCause == null && journal.isOpen()) {
+            abortCause = cause;
         }
     }
 
     /**
-     * Records that a script's read failed where Redis would have returned data. The writes of later steps fail with the
-     * same error.
+     * The first error that requires a rollback; null if there was none. No further command may run after it. It is set by
+     * the RESP handlers and by scripts, also when another transport calls them.
      */
-    public void noteFailedScriptRead(SynapException error) {
-        scriptReadError = asPlainException(error);
-        writeBlockingError = writeBlockingError == null ? scriptReadError : writeBlockingError;
-    }
-
-    /** @throws SynapException the error of {@link #noteFailedScriptRead} */
-    public void ensureNoFailedScriptRead() {
-        if (scriptReadError != null) {
-            throw scriptReadError;
-        }
+    public @Nullable SynapException abortCause() {
+        return abortCause;
     }
 
     /**
-     * Records that a key command lacks a permission on a room. Redis would have refused to queue it, so no later step
-     * may write.
+     * Records the cache miss of a command. The caller goes on with the next command, only to find its misses too,
+     * because each load repeats the whole transaction. It calls {@link #throwIfEventsMissing} after the last command,
+     * before a command with an external effect, and before it reports any other error.
+     *
+     * @throws HistoryMissException if no further miss can be collected
      */
-    void noteDeniedRoom(SynapException error) {
-        if (dryRun != null) {
-            dryRun.noteDeniedRoom();
-        } else if (continuesAfterErrors && writeBlockingError == null) {
-            writeBlockingError = asPlainException(error);
+    public void collectMiss(HistoryMissException miss) {
+        if (miss.equals(collectedMiss)) {
+            // It comes from throwIfEventsMissing.
+            throw miss;
+        }
+        HistoryMissException combined = collectedMiss == null ? miss : collectedMiss.including(miss.ranges);
+        if (!combined.isWithinLimits()) {
+            throwIfEventsMissing();
+        }
+        collectedMiss = combined;
+        if (++collectedMissCount == COLLECTED_MISSES_MAX) {
+            throw combined;
+        }
+    }
+
+    /** @throws HistoryMissException if a miss was collected; the caller rolls back and rethrows it */
+    public void throwIfEventsMissing() {
+        if (collectedMiss != null) {
+            throw collectedMiss;
         }
     }
 
     /** Records that a consumer group's read of this room was refused for capacity. */
     public void noteRefusedRead(NativeRange room) {
-        // In a dry run, ignore the refusal if an earlier command may change the room, because the real execution could
-        // then succeed.
-        if (depth > 0 && (dryRun == null || !dryRun.isDependent())) {
+        if (depth > 0) {
             roomsWithRefusedRead.add(Bytes.of(room));
         }
     }
@@ -434,7 +381,7 @@ public final class ShardTransaction {
             if (removalBlockingError == null
                     && roomsWithRefusedRead.contains(Bytes.of(RawMemory.toArray(
                             EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation))))) {
-                removalBlockingError = new SynapException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
+                removalBlockingError = new RestrictionException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
             }
             if (removalBlockingError != null) {
                 throw removalBlockingError;
@@ -442,33 +389,23 @@ public final class ShardTransaction {
         }
     }
 
-    /**
-     * Copies an error as a plain SynapException, because rethrowing some subclasses would make the caller retry the
-     * transaction.
-     */
-    private static SynapException asPlainException(SynapException error) {
-        return new SynapException(error.code(), String.valueOf(error.getMessage()));
-    }
-
-    /**
-     * Whether this error must stop later writes, because they could remove data that the failed command did not store
-     * or return. That holds for restrictions that Redis does not have, for failed reads of stream events from disk, and
-     * for capacity errors of commands other than receives.
-     */
-    public static boolean blocksLaterWrites(SynapException error, boolean isReceive) {
-        return error instanceof RestrictionException
-                || error.code() == ErrorCode.HISTORY_UNAVAILABLE
-                || error.code() == ErrorCode.HISTORY_UNREADABLE
-                || (!isReceive && error.code().isCapacityRefusal());
-    }
-
     /** Whether the transaction can be restarted after a {@link ShardBusyException} without duplicating an effect. */
     boolean isSafeToRetry() {
-        return !hasEffects() && !wasPaused && !continuesAfterErrors;
+        return !hasEffects() && !wasPaused;
     }
 
-    /** Notes an effect outside the shards, for example on a connection. */
+    /** Whether the transaction can be rolled back and then run again, without duplicating an effect. */
+    public boolean isRepeatable() {
+        return journal.isOpen() && !hasExternalEffects && !wasPaused;
+    }
+
+    /**
+     * Notes that a command is about to have an effect that no rollback undoes, for example on a connection.
+     *
+     * @throws HistoryMissException as {@link #throwIfEventsMissing}
+     */
     public void markExternalEffect() {
+        throwIfEventsMissing();
         hasExternalEffects = true;
     }
 
@@ -493,6 +430,16 @@ public final class ShardTransaction {
         depth++;
     }
 
+    /** Undoes everything since the journal was opened, which was before the first write other than a retry fence. */
+    void rollBack() {
+        notifications.discardBuffered();
+        afterCommitActions.clear();
+        overcommitBytes = 0;
+        // If the rollback fails, the node stops, and nothing of the record may be logged.
+        writtenShards = 0;
+        writtenShards = journal.rollBack(wasPaused);
+    }
+
     /** Releases the locks and the memory. */
     void releaseAndReset() {
         locks.release();
@@ -502,14 +449,12 @@ public final class ShardTransaction {
         wasPaused = false;
         hadDiskSpace = false;
         historyWaitNanos = 0;
-        continuesAfterErrors = false;
-        writeBlockingError = null;
-        scriptReadError = null;
+        hasBlockedOnHistory = false;
+        abortCause = null;
+        collectedMiss = null;
+        collectedMissCount = 0;
         removalBlockingError = null;
-        isBlockedByEarlierStep = false;
         roomsWithRefusedRead.clear();
-        hasEarlierCommandWritten = false;
-        commandsAboveLimit = 0;
         allowsSuspension = false;
         onSuspendedScriptEnd = null;
         zeroCopyEnd = 0;

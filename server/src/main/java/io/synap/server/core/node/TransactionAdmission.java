@@ -7,8 +7,8 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 
 /**
- * Admission control for all commands of an EXEC or {@code transaction.run} together. If they were admitted one by one,
- * full memory or a full disk would let only the deletes and acknowledgements through. Confined to one thread.
+ * Admission control for all commands of an EXEC or {@code transaction.run} together. As in Redis, memory is checked
+ * before the first command, and keys can still be evicted for it then. Confined to one thread.
  */
 public final class TransactionAdmission {
     /** The overhead that each key, queue or room adds to the size of a transaction, in addition to the arguments. */
@@ -64,9 +64,6 @@ public final class TransactionAdmission {
         access.transactionLimit().check(earlierWriteBytes, "the writes of the transaction");
         if (needsDisk) {
             access.requireDiskSpace();
-        }
-        if (hasScript) {
-            access.admitScript(false);
         }
         if (messageBytes > 0) {
             access.admitMessagingGrowth(messageBytes);

@@ -1,7 +1,6 @@
 package io.synap.server.core.node;
 
 import io.netty.util.collection.LongObjectHashMap;
-import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
 import java.util.ArrayList;
@@ -46,19 +45,31 @@ public final class UnackedDeliveryTracker {
 
         /**
          * Stops tracking the messages that an operation has settled, unless they were redelivered after this
-         * checkpoint. Each item of the outcome holds a message ID, and an error if that message was not settled.
+         * checkpoint.
          */
-        public void removeSettled(OperationOutcome outcome) {
+        public void removeSettled(long[] messageIds) {
             synchronized (queue) {
-                for (int i = 0; i < outcome.count(); i++) {
-                    Entry entry = outcome.itemError(i) == null
-                            ? queue.entries.get(scrambledKey(outcome.itemNumber(i)))
-                            : null;
+                for (long id : messageIds) {
+                    Entry entry = queue.entries.get(scrambledKey(id));
                     if (entry != null && entry.serial <= serial) {
                         queue.remove(entry.delivery.id);
                     }
                 }
             }
+        }
+
+        /** Notifies the subscriptions that hold these messages of their new lease deadline. */
+        public void onLeasesExtended(long[] messageIds, long deadlineMillis) {
+            Set<Holder> holders = new HashSet<>();
+            synchronized (queue) {
+                for (long id : messageIds) {
+                    Entry entry = queue.entries.get(scrambledKey(id));
+                    if (entry != null) {
+                        holders.add(entry.holder);
+                    }
+                }
+            }
+            holders.forEach(holder -> holder.loop.execute(() -> holder.onLeaseChanged.accept(deadlineMillis)));
         }
     }
 
@@ -100,37 +111,13 @@ public final class UnackedDeliveryTracker {
      * settles messages, because a returned message can be redelivered before the outcome is reported.
      */
     public @Nullable Checkpoint checkpoint(long name, int length) {
-        QueueDeliveries queue = find(name, length);
+        QueueDeliveries queue = queues.isEmpty() ? null : queues.get(Bytes.of(RawMemory.toArray(name, length)));
         return queue == null ? null : new Checkpoint(queue);
     }
 
-    /**
-     * Notifies the subscriptions whose leases an operation has changed. Each error-free item of the outcome holds the
-     * ID of such a message.
-     *
-     * @param name the native address of the queue name
-     */
-    public void onLeasesExtended(long name, int length, OperationOutcome outcome, long deadlineMillis) {
-        QueueDeliveries queue = find(name, length);
-        if (queue == null) {
-            return;
-        }
-        Set<Holder> holders = new HashSet<>();
-        synchronized (queue) {
-            for (int i = 0; i < outcome.count(); i++) {
-                Entry entry =
-                        outcome.itemError(i) == null ? queue.entries.get(scrambledKey(outcome.itemNumber(i))) : null;
-                if (entry != null) {
-                    holders.add(entry.holder);
-                }
-            }
-        }
-        holders.forEach(holder -> holder.loop.execute(() -> holder.onLeaseChanged.accept(deadlineMillis)));
-    }
-
     /** Removes all messages of a queue that was emptied. */
-    public void onQueueEmptied(long name, int length) {
-        QueueDeliveries queue = find(name, length);
+    public void onQueueEmptied(Bytes name) {
+        QueueDeliveries queue = queues.get(name);
         if (queue == null) {
             return;
         }
@@ -147,10 +134,6 @@ public final class UnackedDeliveryTracker {
      */
     private static long scrambledKey(long id) {
         return id * 0x9E3779B97F4A7C15L;
-    }
-
-    private @Nullable QueueDeliveries find(long name, int length) {
-        return queues.isEmpty() ? null : queues.get(Bytes.of(RawMemory.toArray(name, length)));
     }
 
     /** The held messages of one queue. It guards its own fields and those of its holders, except where noted. */

@@ -62,9 +62,8 @@ final class WriteAdmissionControl {
     /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
 
-    /** Appended to OUT_OF_MEMORY after a write, because in Redis that error means that a script has written nothing. */
-    private static final String PARTIAL_WRITE_NOTE =
-            " Transactions and scripts have reached their overcommit limit; this one's earlier writes remain.";
+    /** Appended to OUT_OF_MEMORY after a write, because Redis refuses only the first write of a script. */
+    private static final String OVERCOMMIT_NOTE = " Transactions and scripts have reached their overcommit limit.";
 
     /**
      * With this much memory free, the usage is read only once per interval, because reading it costs as much as several
@@ -262,28 +261,10 @@ final class WriteAdmissionControl {
         checkDiskAndCharge(growth, growth);
     }
 
-    /**
-     * Admits the first write of a script, after which the script may add data of any type. Half of the overcommit limit
-     * is kept for scripts that have already started, so that none stops between removing data and inserting it
-     * elsewhere.
-     */
-    void admitScript() {
-        requireDiskSpace();
-        if (fits(1, /* isKeyWrite= */ false)) {
-            return;
-        }
+    /** Returns the memory that a transaction was charged, so that no write is refused and no key is evicted for it. */
+    void onRolledBack(long transactionOvercommitBytes) {
+        overcommittedBytes = Math.max(0, overcommittedBytes - transactionOvercommitBytes);
         refreshFreeBytes();
-        // Refuse if over half of the overcommit limit is used and eviction cannot recover it: either messaging data,
-        // which is never evicted, is above its limit, or there are too few evictable keys.
-        if (freeBytes != DISK_FULL_MARKER
-                && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) > OVERCOMMIT_BYTES_MAX / 2
-                && (messagingFreeBytes < 0 || -freeBytes > node.engine().evictableBytes(budget.effectivePolicy()))) {
-            throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
-                    ErrorCode.OUT_OF_MEMORY,
-                    "scripts have exceeded "
-                            + (messagingFreeBytes < freeBytes ? "memory.messages_percent_max" : "memory.max")
-                            + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
-        }
     }
 
     /**
@@ -403,7 +384,7 @@ final class WriteAdmissionControl {
             node.history().throwIfMergesCanFreeMemory(mergeProgress, access);
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
-                    ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? PARTIAL_WRITE_NOTE : "")));
+                    ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? OVERCOMMIT_NOTE : "")));
         }
         if (overdraft > 0 && neededBytes > Math.min(freeBytes, messagingFreeBytes)) {
             budget.recordOverdraft(neededBytes);
@@ -456,7 +437,7 @@ final class WriteAdmissionControl {
     /**
      * Lets a transaction use memory that is not free, if it may, and returns whether it does. Nothing is evicted within
      * a transaction, because its commands rely on the data they have read; {@link #reclaimOvercommitted} does that later.
-     * A transaction that has written or was admitted continues, so that it does not stop halfway.
+     * A transaction that has written or was admitted continues, as it does in Redis.
      */
     private boolean tryOvercommit(long neededBytes, boolean isKeyWrite, ShardTransaction transaction) {
         if (fits(neededBytes, isKeyWrite)) {
@@ -466,7 +447,7 @@ final class WriteAdmissionControl {
                 || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
             // Eviction cannot recover this memory later. Allow it only if the transaction must finish or sealing can
             // recover it, and only within the node-wide overcommit limit.
-            if (!(transaction.usesRelaxedAdmission() || transaction.isAdmitted || canReclaimBySealing(neededBytes))
+            if (!(transaction.hasWritten() || transaction.isAdmitted || canReclaimBySealing(neededBytes))
                     || (neededBytes > 0
                             && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes
                                     > OVERCOMMIT_BYTES_MAX)) {

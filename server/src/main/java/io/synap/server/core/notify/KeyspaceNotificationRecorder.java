@@ -111,6 +111,13 @@ public final class KeyspaceNotificationRecorder {
         needsWake = true;
     }
 
+    /** Drops the recorded events of a transaction that was rolled back. */
+    public void discardBuffered() {
+        buffered.clear();
+        bufferedBytes = 0;
+        destinationEvent = null;
+    }
+
     /** Whether notifications of misses are enabled. */
     public boolean areMissEventsEnabled() {
         return (notifications.enabledFlags() & KeyspaceEventFlags.KEY_MISS) != 0;

@@ -63,9 +63,7 @@ final class RespKeyCommands {
     /** DEL and UNLINK. A name that is not a key deletes the room of that name. */
     private void delete(RespCommandContext call) {
         int keyCount = call.count() - 1;
-        // The single-key fast path checks room permissions only after the deletion attempt. A transaction's dry run
-        // ends at that attempt, so it must take the general path, which checks first.
-        if (keyCount == 1 && call.access().transaction().dryRun() == null) {
+        if (keyCount == 1) {
             boolean removed = deleteKeyAt(call, 1);
             if (!removed) {
                 checkPermissionIfRoom(call, 1);

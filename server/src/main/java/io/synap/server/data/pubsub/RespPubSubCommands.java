@@ -213,12 +213,6 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private void publish(RespCommandContext call, boolean sharded) {
         call.requirePublish(false);
-        // A transaction's dry run only validates its commands.
-        if (call.access().transaction().dryRun() != null) {
-            pubSub.checkChannelLength(call.length(1));
-            pubSub.checkPayloadLength(call.length(2));
-            return;
-        }
         if (deferredMessages > 0 || call.access().isInTransaction()) {
             publishAfterSync(call, sharded);
             return;
@@ -248,7 +242,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             });
         };
         if (call.access().isInTransaction()) {
-            call.access().transaction().afterCommit(deferUntilSynced);
+            call.access().transaction().afterCommit(deferUntilSynced, () -> heapBudget.release(bytes));
             call.access().countPublishAsEffect();
         } else {
             // This message needs no sync of its own, but must queue behind the deferred ones.

@@ -59,7 +59,7 @@ public final class QueueBatchReceiver {
             try {
                 Queue locked = queueService.openQueue(queue);
                 if (locked != null) {
-                    // A stored message can exceed the size limit after an overshoot, or after the limit was lowered.
+                    // A stored message can exceed the size limit if it was stored under a higher one.
                     largestBytes = Math.max(largestBytes, locked.largestPayloadBytes());
                     messagesMax = locked.hasDeliveryLimit() ? fairShare(locked, requested, noAck) : requested;
                 }

@@ -144,7 +144,8 @@ final class QueueDeadLetterHandlers {
                 fields.integer(DeliveryFields.REDRIVE_LIMIT, 0),
                 (int) rate));
         // The consumer group name is empty, because the source is a queue.
-        redriveListener.onRedriveStarted(requester, Bytes.of(adapter.queue.toArray()), Bytes.EMPTY);
+        Bytes queue = Bytes.of(adapter.queue.toArray());
+        queueService.access().onCommit(() -> redriveListener.onRedriveStarted(requester, queue, Bytes.EMPTY));
         ResultEncoder out = call.out().beginObject();
         out.name("redriven_at_once").number(outcome.number());
         writeRedriveState(out);

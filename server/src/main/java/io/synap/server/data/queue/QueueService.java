@@ -149,7 +149,7 @@ public final class QueueService {
     public OperationOutcome delete(NativeRange queue) {
         begin(OperationType.QUEUE_DELETE, queue);
         OperationOutcome outcome = executeOperation(ShardAccessor.noSink());
-        access.deliveries().onQueueEmptied(queue.address(), queue.length());
+        forgetDeliveries(queue);
         return outcome;
     }
 
@@ -160,9 +160,14 @@ public final class QueueService {
         writer.putByte(scope.code() | QueueOperationCodec.CLEARS_DEDUP_IDS);
         OperationOutcome outcome = executeOperation(ShardAccessor.noSink());
         if (scope == PurgeScope.ALL) {
-            access.deliveries().onQueueEmptied(queue.address(), queue.length());
+            forgetDeliveries(queue);
         }
         return outcome;
+    }
+
+    private void forgetDeliveries(NativeRange queue) {
+        Bytes name = Bytes.of(queue);
+        access.onCommit(() -> access.deliveries().onQueueEmptied(name));
     }
 
     /** Starts a batch; {@link #add} adds messages and {@link #publish} publishes them. */
@@ -186,7 +191,7 @@ public final class QueueService {
 
     private void countAndCheckPayload(NativeRange payload) {
         countMessageAndCheckLimit();
-        if (payload.length() > access.messageLimit(limits.messageBytesMax())) {
+        if (payload.length() > limits.messageBytesMax()) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
     }
@@ -203,16 +208,7 @@ public final class QueueService {
      * @throws SynapException MESSAGE_TOO_LARGE if the batch would not fit into the empty queue
      */
     public OperationOutcome publish() {
-        long operation = writer.end();
-        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
-        boolean lacksCapacity =
-                outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
-        if (lacksCapacity && mayExceedCapacity(operation)) {
-            // Retries with the flag that lets the queue exceed its limits.
-            EncodedOperation.allowOvershoot(operation);
-            outcome = access.write(operation, ShardAccessor.noSink());
-            access.transaction().noteQueueOvershoot();
-        }
+        OperationOutcome outcome = executeOperation(ShardAccessor.noSink());
         if (outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE) {
             throw new SynapException(
                     ErrorCode.MESSAGE_TOO_LARGE,
@@ -220,17 +216,6 @@ public final class QueueService {
                             + " larger than all that the queue may hold (max_depth, max_bytes)");
         }
         return outcome;
-    }
-
-    /**
-     * Whether a publish may exceed the queue capacity. It may if an earlier command of the same transaction has
-     * written, because a refusal would lose data that the earlier command has removed. Internal queues keep their
-     * limits, because the job scheduler records a refused message as a failed run.
-     */
-    private boolean mayExceedCapacity(long operation) {
-        return access.transaction().hasEarlierCommandWritten()
-                && !InternalQueues.isInternal(RawMemory.toArray(
-                        EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     /** The ID of a published message; for a duplicate, the ID of the earlier message. */
@@ -403,21 +388,33 @@ public final class QueueService {
         var trackedDeliveries = access.deliveries()
                 .checkpoint(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
+        if (trackedDeliveries == null) {
+            return outcome;
+        }
         if (type == OperationType.QUEUE_EXTEND) {
             // The value of an extend operation starts with the lease duration; see beginExtend.
             long deadline = access.now() + RawMemory.getLong(EncodedOperation.valueAddress(operation));
-            access.deliveries()
-                    .onLeasesExtended(
-                            EncodedOperation.keyAddress(operation),
-                            EncodedOperation.keyLength(operation),
-                            outcome,
-                            deadline);
-        } else if (trackedDeliveries != null && type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
+            long[] ids = succeededIds(outcome);
+            access.onCommit(() -> trackedDeliveries.onLeasesExtended(ids, deadline));
+        } else if (type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
             // The cached outcome of a deduplicated retry is skipped, because other consumers may have leased those
             // messages since.
-            trackedDeliveries.removeSettled(outcome);
+            long[] ids = succeededIds(outcome);
+            access.onCommit(() -> trackedDeliveries.removeSettled(ids));
         }
         return outcome;
+    }
+
+    /** The message IDs of the items that have no error. */
+    private static long[] succeededIds(OperationOutcome outcome) {
+        long[] ids = new long[outcome.count()];
+        int count = 0;
+        for (int i = 0; i < ids.length; i++) {
+            if (outcome.itemError(i) == null) {
+                ids[count++] = outcome.itemNumber(i);
+            }
+        }
+        return count == ids.length ? ids : Arrays.copyOf(ids, count);
     }
 
     /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #executeBatch} follow. */

@@ -1,5 +1,6 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.IdempotencyLimits;
 import io.synap.server.core.node.HistoryMissException;
@@ -14,6 +15,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A script that has yielded. It continues on its event loop in time slices, between which its shard transaction is
@@ -32,6 +34,9 @@ final class LongRunningScript {
     private final ShardTransaction transaction;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final long startNanos = System.nanoTime();
+
+    /** The error for which the script was rolled back, if the client may retry after it; otherwise null. */
+    private @Nullable SynapException retryableRefusal;
 
     /** Suspends the command, and takes ownership of its shard transaction. */
     LongRunningScript(
@@ -104,8 +109,13 @@ final class LongRunningScript {
         ScriptOutputBuffer result = interpreter.takeResult();
         ended.complete(null);
         String commandError = commandExecutor.lastError();
-        suspension.complete(
-                access.takeAwaitedPosition(), reply -> ScriptRunner.writeReply(reply, result, commandError));
+        suspension.complete(access.takeAwaitedPosition(), reply -> {
+            // Other transports do not trust the code of an error line, because a script can return any line.
+            if (retryableRefusal != null) {
+                throw retryableRefusal;
+            }
+            ScriptRunner.writeReply(reply, result, commandError);
+        });
     }
 
     /** Runs one time slice outside the connection's command batch, and returns whether the script has finished. */
@@ -135,19 +145,26 @@ final class LongRunningScript {
     }
 
     /**
-     * Commits the transaction. In an idempotent session, also caches the reply, with which a retry of the command is
-     * answered.
+     * Commits the transaction, or rolls it back if the script was stopped. In an idempotent session, also caches the
+     * reply, with which a retry of the command is answered.
      */
     private void commit(boolean hasResult) {
         boolean inIdempotentSession = transaction.allowsSuspension();
-        access.commit();
-        if (inIdempotentSession) {
+        boolean rollsBack = !hasResult || ScriptRunner.abortIfStopped(transaction, interpreter);
+        SynapException cause = transaction.abortCause();
+        if (cause != null && cause.code().retryIsSafe()) {
+            retryableRefusal = new SynapException(cause.code(), String.valueOf(cause.getMessage()));
+        }
+        ScriptRunner.commit(access, rollsBack);
+        if (inIdempotentSession && retryableRefusal != null) {
+            // The retry must be executed.
+            access.commit();
+        } else if (inIdempotentSession) {
             ScriptOutputBuffer result = interpreter.result();
-            // An error reply is not stored, because its code could mark it as retryable although the script has
-            // written.
+            // The error of a script whose writes remain is not stored, because its code could mark it as retryable.
             boolean storesReply = hasResult
                     && result.length() <= IdempotencyLimits.RESULT_BYTES_MAX
-                    && RawMemory.getByte(result.address()) != '-';
+                    && (rollsBack || RawMemory.getByte(result.address()) != '-');
             transaction.completeSuspended(
                     storesReply ? RawMemory.toArray(result.address(), result.length()) : new byte[0]);
         }

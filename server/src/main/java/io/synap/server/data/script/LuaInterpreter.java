@@ -268,7 +268,7 @@ public final class LuaInterpreter {
         }
         ScriptStopReason reason = control.stopReason();
         if (reason != null) {
-            writeErrorReply("ERR " + stopMessage(reason, limits) + " script: " + call.name() + ".");
+            writeErrorReply(stopError(reason, limits) + " script: " + call.name() + ".");
         }
         return true;
     }
@@ -316,14 +316,17 @@ public final class LuaInterpreter {
         }
     }
 
-    private static String stopMessage(ScriptStopReason reason, ScriptLimits limits) {
+    private String stopError(ScriptStopReason reason, ScriptLimits limits) {
         return switch (reason) {
-            case TIME -> "Script exceeded the time limit of " + limits.millisMax() + " ms (scripts.time_millis_max)";
+            case TIME ->
+                "ERR Script exceeded the time limit of " + limits.millisMax() + " ms (scripts.time_millis_max)";
             case LOOP_TIME ->
-                "Script exceeded the time limit of " + limits.loopMillisMax() + " ms (scripts.loop_time_millis_max)";
-            case MEMORY -> memoryError(limits);
-            case KILL -> "Script killed by user with SCRIPT KILL...";
-            case SHUTDOWN, FAULT -> "Script killed because the server stops";
+                "ERR Script exceeded the time limit of " + limits.loopMillisMax()
+                        + " ms (scripts.loop_time_millis_max)";
+            case MEMORY -> "ERR " + memoryError(limits);
+            case REFUSED -> control.refusal;
+            case KILL -> "ERR Script killed by user with SCRIPT KILL...";
+            case SHUTDOWN, FAULT -> "ERR Script killed because the server stops";
         };
     }
 

@@ -1,13 +1,10 @@
 package io.synap.server.data.script;
 
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
@@ -19,9 +16,9 @@ import io.synap.server.transport.resp.RespCaller;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.codec.RespPrefixedException;
 import io.synap.server.transport.resp.stats.SlowLog;
 import java.nio.charset.StandardCharsets;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -32,9 +29,7 @@ import org.jspecify.annotations.Nullable;
  * to scripts. Methods that return a {@code long} return the native address of a RESP reply. Confined to one event loop,
  * which reuses it.
  *
- * <p>A script cannot be rolled back, so after its first write it may publish beyond a queue's capacity, which is called
- * an <em>overshoot</em>. As backpressure, later runs of that script can be refused before their first write while the
- * queue is over its limit.
+ * <p>A command that meets a limit that only Synap has stops the script, so that {@code pcall} cannot catch the error.
  */
 final class ScriptCommandExecutor implements ScriptCommandHost {
 
@@ -48,25 +43,15 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private static final Set<String> NOSCRIPT_COMMANDS =
             Set.of("client", "config", "script", "function", "monitor", "waitaof");
 
-    private static final Set<String> CONSUMER_COMMANDS = Set.of("qreceive", "qconsume", "qack", "qreject");
-
     private final RespEventLoop loop;
     private final ShardAccessor access;
     private final ScriptOutputBuffer replyBuffer = new ScriptOutputBuffer();
 
     private final ScriptExecutionControl control;
 
-    private final ScriptQueueBackpressure backpressure;
-
-    /** The queues that this run has consumed from. Backpressure on them would stop the script that drains them. */
-    private final Set<Bytes> consumedQueues = new HashSet<>();
-
-    private String scriptName = "";
-
     /** The arguments of the EVAL or FCALL request. Their memory is valid only until the script first yields. */
     private @Nullable RespArguments request;
 
-    private @Nullable List<byte[]> requestCopy;
     private @Nullable RespCaller caller;
 
     private @Nullable HistoryMissException pendingMiss;
@@ -82,8 +67,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private int database;
 
-    ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control, ScriptQueueBackpressure backpressure) {
-        this.backpressure = backpressure;
+    ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control) {
         this.control = control;
         this.loop = loop;
         this.access = loop.access();
@@ -101,10 +85,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             boolean isReadOnly,
             int declaredSlot,
             boolean oneSlot) {
-        scriptName = invocation.name();
         request = invocation.arguments();
-        requestCopy = null;
-        consumedQueues.clear();
         slot = declaredSlot;
         requiresSingleSlot = oneSlot;
         caller = scriptCaller;
@@ -126,15 +107,9 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         return miss;
     }
 
-    /**
-     * Returns the EVAL or FCALL arguments, truncated as in the slow log. The first call copies them, so it must come
-     * before a suspended script is resumed.
-     */
+    /** Copies the EVAL or FCALL arguments, truncated as in the slow log, before a suspended script is resumed. */
     List<byte[]> truncatedRequestCopy() {
-        if (requestCopy == null) {
-            requestCopy = SlowLog.truncateArguments(Objects.requireNonNull(request));
-        }
-        return requestCopy;
+        return SlowLog.truncateArguments(Objects.requireNonNull(request));
     }
 
     private RespCaller caller() {
@@ -168,26 +143,25 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             }
             slot = CrossSlotCheck.merge(slot, commandSlot);
         }
-        if (command.writes() && isRefusedByBackpressure(command, arguments)) {
-            access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), /* isReceive= */ false);
-            return refuse(
-                    command, "QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
-        }
         // From its first write on, SCRIPT KILL cannot stop the script. tryBeginWriting returns false if it was already
         // stopped.
         if (writes && !hasWritten && !control.tryBeginWriting()) {
             return refuse(command, "ERR the script was stopped");
         }
         hasWritten |= writes;
-        int operationsBefore = access.transaction().operationCount();
         long replyAddress = executeAndCaptureReply(command, arguments, resp3);
-        if (command.spec().family() == CommandFamily.QUEUE
-                && access.transaction().operationCount() != operationsBefore) {
-            updateBackpressure(command, Bytes.of(arguments.bytes(1)));
+        if (replyAddress != POSTPONED && RawMemory.getByte(replyAddress) == '-') {
+            replyAddress = rewriteError(replyAddress);
         }
-        return replyAddress != POSTPONED && RawMemory.getByte(replyAddress) == '-'
-                ? rewriteError(replyAddress)
-                : replyAddress;
+        SynapException cause = access.transaction().abortCause();
+        return cause == null ? replyAddress : stopScript(cause);
+    }
+
+    private long stopScript(SynapException cause) {
+        control.refusal = RespPrefixedException.prefixOf(cause) + " " + cause.getMessage();
+        var _ = control.stop(ScriptStopReason.REFUSED);
+        pendingMiss = null;
+        return encodeCountedError(control.refusal);
     }
 
     /** Counts a command that is not executed in the statistics of INFO, and returns its error reply. */
@@ -210,25 +184,6 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         return lastError;
     }
 
-    /** Records an overshoot of this queue, or clears it if the script also consumes from the queue. */
-    private void updateBackpressure(RespCommandEntry command, Bytes queue) {
-        if (CONSUMER_COMMANDS.contains(command.lowerName())) {
-            if (consumedQueues.add(queue) && backpressure.hasOvershoots(scriptName)) {
-                backpressure.remove(scriptName, truncatedRequestCopy(), queue);
-            }
-        } else if (access.transaction().hasQueueOvershoot() && !consumedQueues.contains(queue)) {
-            backpressure.add(scriptName, truncatedRequestCopy(), queue);
-        }
-    }
-
-    private boolean isRefusedByBackpressure(RespCommandEntry command, RespArguments arguments) {
-        if (access.transaction().hasWritten() || !backpressure.hasOvershoots(scriptName)) {
-            return false;
-        }
-        Bytes queue = command.spec().family() == CommandFamily.QUEUE ? Bytes.of(arguments.bytes(1)) : null;
-        return backpressure.refuses(access, scriptName, truncatedRequestCopy(), queue);
-    }
-
     /**
      * Executes a command and returns its reply, or {@link #POSTPONED} if stream events must first be loaded from disk.
      * The client's database is restored afterwards, because SELECT in a script applies only to that script.
@@ -239,14 +194,12 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         client.selectDatabase(database);
         control.setInCommand(true);
         boolean canSuspend = control.canSuspendInCommand(access.transaction().allowsSuspension());
-        // A late miss is a cache miss when the script can no longer be restarted. The script then yields if it can, and
-        // otherwise blocks.
         access.historyReader().beginScriptCommand(canSuspend);
         try {
             return loop.atomicExecutor().executeAndCaptureReply(caller(), command, arguments, resp3);
         } catch (HistoryMissException e) {
-            // If the script can still be restarted, the caller loads the events and runs it again.
-            if (!access.historyReader().isTooLateToRetry()) {
+            // Unless the script is suspended, the caller rolls back, loads the events and runs the script again.
+            if (!access.historyReader().suspendsScript()) {
                 throw e;
             }
             pendingMiss = e;

@@ -102,6 +102,9 @@ public final class ScriptExecutionControl {
     /** The coroutine that has called the running Java function. */
     long callingCoroutine;
 
+    /** The error line of the command that has stopped the script with {@link ScriptStopReason#REFUSED}. */
+    String refusal = "";
+
     private boolean hasRefusedAllocation;
     private boolean isGcAggressive;
 

@@ -2,6 +2,7 @@ package io.synap.server.data.script;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
@@ -106,6 +107,10 @@ final class ScriptRunner {
         boolean mayYield = !access.isInTransaction();
         beginTransaction(call, shardMask);
         LuaInterpreter activeInterpreter = interpreter();
+        // In EXEC or transaction.run, the enclosing transaction rolls back.
+        boolean ownsJournal = !access.transaction().isReversible();
+        boolean keepsWrites = false;
+        access.openJournal();
         try {
             if (!scripts.allowsUndeclaredKeys()) {
                 if (!readOnly) {
@@ -116,8 +121,7 @@ final class ScriptRunner {
                 access.transaction().restrictTo(shardMask);
             }
             if (commandExecutor == null) {
-                commandExecutor =
-                        new ScriptCommandExecutor(call.loop(), activeInterpreter.control(), scripts.backpressure());
+                commandExecutor = new ScriptCommandExecutor(call.loop(), activeInterpreter.control());
             }
             if (flags != null && flags.contains(ScriptFlag.ALLOW_OOM)) {
                 // Lets even the script's first write exceed the memory limit.
@@ -134,11 +138,12 @@ final class ScriptRunner {
                 access.transaction().setSuspensionAllowed(false);
                 var _ = activeInterpreter.resume(false);
             }
+            keepsWrites = !abortIfStopped(access.transaction(), activeInterpreter);
         } finally {
             call.loop().atomicExecutor().shrinkCaptureBuffer();
             if (!activeInterpreter.isSuspended()) {
                 access.transaction().restrictTo(ShardTransaction.ALL_SHARDS);
-                access.commit();
+                commit(access, ownsJournal && !keepsWrites);
             }
         }
         writeReply(
@@ -147,9 +152,29 @@ final class ScriptRunner {
                 Objects.requireNonNull(commandExecutor).lastError());
     }
 
+    /** Aborts the transaction if the script that has just ended was stopped, and returns whether it was. */
+    static boolean abortIfStopped(ShardTransaction transaction, LuaInterpreter interpreter) {
+        if (interpreter.control().stopReason() == null) {
+            return false;
+        }
+        transaction.abort(RedisCommandBridge.errorOf(errorLine(interpreter.result())));
+        return true;
+    }
+
+    /** Ends the script's level of the shard transaction. */
+    static void commit(ShardAccessor access, boolean rollsBack) {
+        try {
+            if (rollsBack) {
+                access.rollBack();
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
     /**
      * Locks the shards of the declared keys. If undeclared keys are allowed, only one script runs at a time: two
-     * scripts could deadlock on each other's shards, and their writes cannot be rolled back.
+     * scripts could deadlock on each other's shards.
      *
      * @throws ShardBusyException while another script is suspended
      */
@@ -189,9 +214,7 @@ final class ScriptRunner {
         // The script's memory limit has already bounded the size of the result.
         reply.disableLimit();
         if (RawMemory.getByte(result.address()) == '-') {
-            // Strip the leading '-' and the trailing CRLF.
-            String error = new String(
-                    RawMemory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1);
+            String error = errorLine(result);
             if (commandError != null && error.startsWith(commandError)) {
                 reply.repeatError(error);
             } else {
@@ -201,5 +224,10 @@ final class ScriptRunner {
             reply.writeRaw(result.address(), result.length());
         }
         result.clear();
+    }
+
+    /** Returns an error reply without its leading '-' and its trailing CRLF. */
+    private static String errorLine(ScriptOutputBuffer result) {
+        return new String(RawMemory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1);
     }
 }

@@ -20,7 +20,6 @@ public final class SharedScriptState {
 
     private final ScriptCache cache = new ScriptCache();
     private final FunctionLibraryStore libraries;
-    private final ScriptQueueBackpressure backpressure = new ScriptQueueBackpressure();
 
     /**
      * At most one for each event loop, because no script starts while the shard transaction of another is paused. There are several only
@@ -60,10 +59,6 @@ public final class SharedScriptState {
             flags = script == null ? null : script.flags();
         }
         return flags != null && flags.contains(ScriptFlag.NO_WRITES);
-    }
-
-    ScriptQueueBackpressure backpressure() {
-        return backpressure;
     }
 
     ScriptLimits limits() {

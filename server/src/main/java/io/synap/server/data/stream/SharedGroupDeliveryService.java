@@ -120,7 +120,7 @@ public final class SharedGroupDeliveryService {
 
             @Override
             public void processed(long millis) {
-                listener.accept(millis);
+                access.onCommit(listener, millis);
             }
         };
     }
@@ -144,9 +144,6 @@ public final class SharedGroupDeliveryService {
             OperationResultSink sink) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
         admitConsumer(room, group, consumer);
-        if (access.transaction().dryRun() != null && !noAck && wouldPendingLimitRefuseRead(room, group)) {
-            access.transaction().noteRefusedRead(room);
-        }
         begin(OperationType.SHARED_READ, room, group);
         SharedGroupService.checkName(consumer);
         writer.putBytes(consumer.address(), consumer.length());
@@ -159,25 +156,6 @@ public final class SharedGroupDeliveryService {
             access.transaction().noteRefusedRead(room);
         }
         return outcome;
-    }
-
-    /**
-     * Predicts whether the group's limit of unacknowledged events (pending_max) would refuse a read: the limit is
-     * reached, nothing awaits redelivery, and unread events exist. The dry run that validates a transaction needs this,
-     * because it applies no operation.
-     */
-    private boolean wouldPendingLimitRefuseRead(NativeRange room, NativeRange group) {
-        try {
-            StreamRoom streamRoom = access.openRoom(room.address(), room.length());
-            SharedConsumerGroup consumerGroup =
-                    SharedGroupService.find(streamRoom == null ? null : streamRoom.groups(), group);
-            return consumerGroup != null
-                    && consumerGroup.isAtPendingLimit()
-                    && consumerGroup.availableCount() == 0
-                    && consumerGroup.lag() > 0;
-        } finally {
-            access.close();
-        }
     }
 
     /**

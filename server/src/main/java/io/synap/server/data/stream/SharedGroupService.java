@@ -84,9 +84,7 @@ public final class SharedGroupService {
         if (RetainedHeapLimit.isReached() && !exists(room, group)) {
             throw RetainedHeapLimit.refusal();
         }
-        // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail halfway.
-        if (access.sharedGroupCount() - access.transaction().allowedCountOvershoot() >= limits.groupsMax()
-                && !exists(room, group)) {
+        if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid.

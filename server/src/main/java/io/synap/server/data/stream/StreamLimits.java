@@ -51,17 +51,12 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      * @throws SynapException LIMIT_REACHED
      */
     public void checkCanCreateRoom(StorageEngine engine) {
-        checkCanCreateRooms(engine, 1);
-    }
-
-    /** Checks that {@code added} more rooms can be created, like {@link #checkCanCreateRoom}. */
-    public void checkCanCreateRooms(StorageEngine engine, int added) {
         RetainedHeapLimit.check();
         long rooms = 0;
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             rooms += engine.shard(i).streams().roomCount();
         }
-        if (rooms + added > roomsMax) {
+        if (rooms >= roomsMax) {
             throw LimitHitCounter.ROOMS.recordRefusal(
                     new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
         }

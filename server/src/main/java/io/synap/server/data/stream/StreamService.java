@@ -275,7 +275,7 @@ public final class StreamService {
     private StreamService field(int code, long name, int nameLength, long value, int valueLength) {
         long bytes = writer.position() - eventHeaderPosition + nameLength + (long) valueLength;
         // The event's 8-byte header does not count toward the limit.
-        if (bytes > access.messageLimit(eventBytesMax) + 8L) {
+        if (bytes > eventBytesMax + 8L) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
         // Code 0 is a custom name. A predefined name is stored only as its code.
@@ -304,7 +304,7 @@ public final class StreamService {
         long operation = endAppend();
         OperationOutcome outcome = access.write(operation, sink);
         if (outcome.applied()) {
-            appendListener.accept(operation);
+            access.onCommitOfOperation(appendListener, operation);
         }
         return outcome;
     }

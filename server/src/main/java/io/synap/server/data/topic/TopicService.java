@@ -569,7 +569,7 @@ public final class TopicService {
             access.commit();
         }
         for (int i = 0; i < offsets.length; i++) {
-            appendListener.accept(batch.operation(i));
+            access.onCommitOfOperation(appendListener, batch.operation(i));
         }
         return offsets;
     }

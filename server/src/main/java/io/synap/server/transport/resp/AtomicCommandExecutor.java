@@ -10,9 +10,7 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
-import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.key.RespKeyArguments;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * Executes the individual commands of a MULTI/EXEC transaction or a Lua script. The caller has started the shard
  * transaction that makes them atomic. Confined to one event loop.
  *
- * <p>There are three entry points: {@link #execute} appends the reply to the client's output, {@link #executeAndCaptureReply} returns
- * it to a script, and {@link #checkInDryRun} tests a queued command in a dry run before EXEC executes anything.
+ * <p>{@link #execute} appends the reply to the client's output, and {@link #executeAndCaptureReply} returns it to a script.
+ * After each command, the caller must check {@link ShardTransaction#abortCause}.
  */
 public final class AtomicCommandExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(AtomicCommandExecutor.class);
@@ -34,13 +32,6 @@ public final class AtomicCommandExecutor {
     /** Commands without keys that use no shard. */
     private static final Set<String> COMMANDS_WITHOUT_SHARDS =
             Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
-
-    /**
-     * The writes that a script may still execute after one of its reads has failed, so that it can restore elements
-     * that it has removed.
-     */
-    private static final Set<String> COMPENSATING_WRITES =
-            Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
 
     /** The capacity to which the buffer for captured replies shrinks after a large reply. */
     private static final int RETAINED_BYTES_MAX = 64 * 1024;
@@ -79,15 +70,13 @@ public final class AtomicCommandExecutor {
      * Executes a command and appends its reply, which can be an error. The client's permissions are checked; quotas and
      * CLIENT PAUSE apply only to the enclosing command.
      *
-     * @return false if the command was refused because its reply is too large
      * @throws ShardBusyException if a script holds one of its shards, or old stream events must be loaded from
-     *     disk; the command has then changed and written nothing
+     *     disk; the command has then written no reply, and the caller must roll back
      */
-    boolean execute(RespCaller caller, RespArguments arguments) {
+    void execute(RespCaller caller, RespArguments arguments) {
         reply.enterNested();
         try {
-            return executeOrReplyWithError(
-                    caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
+            executeOrReplyWithError(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
         } finally {
             reply.leaveNested();
         }
@@ -106,7 +95,7 @@ public final class AtomicCommandExecutor {
         reply.enterNested();
         isCapturing = true;
         try {
-            var _ = executeOrReplyWithError(caller, command, arguments);
+            executeOrReplyWithError(caller, command, arguments);
             // The mark is the start of this command's reply. Copy the reply, which rewind() then removes from the
             // client's output.
             long bytes = reply.bytesSinceMark();
@@ -122,60 +111,6 @@ public final class AtomicCommandExecutor {
         }
     }
 
-    /**
-     * Passes a queued command to a dry run. It leaves no reply, and is not counted, tracked or monitored. SELECT takes
-     * effect.
-     *
-     * @throws SynapException if the dry run rejects the command
-     */
-    void checkInDryRun(RespCaller caller, RespArguments arguments, TransactionDryRun dryRun) {
-        RespCommandEntry command = Objects.requireNonNull(loop.commands().find(arguments));
-        CommandSpec spec = command.spec();
-        // Record each key of the command in the dry run. The fold's accumulator is unused.
-        var _ = RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (none, words, key) -> {
-            dryRun.recordName(spec, words.address(key), words.length(key));
-            return none;
-        });
-        // SELECT always runs, so that the following commands are checked against the right database.
-        if (TransactionDryRun.needsDryRun(access, spec, arguments.totalLengthFrom(1))
-                || needsRoomPermissionCheck(caller.client(), spec, arguments)
-                || spec.redisName().equals("SELECT")) {
-            var _ = dryRun.dryRunCommand(spec, () -> runWithoutReply(caller, command, arguments));
-        }
-        dryRun.endCommand(spec);
-    }
-
-    /**
-     * Returns whether one of the command's keys is a room (a stream), for which the client's permissions need a
-     * separate check.
-     */
-    private boolean needsRoomPermissionCheck(RespClientState client, CommandSpec spec, RespArguments arguments) {
-        if (!TransactionDryRun.needsDryRunIfKeyIsRoom(spec, client.identity().permissions())) {
-            return false;
-        }
-        access.selectDatabase(client.database());
-        return RespKeyArguments.keys(spec.keys(), arguments, 0).stream()
-                .anyMatch(key -> access.rooms().roomExists(arguments.address(key), arguments.length(key)));
-    }
-
-    private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
-        RespCommandContext call = pushContext();
-        String enclosingCommand = caller.client().lastCommand();
-        int errorsBefore = reply.errorCount();
-        reply.enterNested();
-        try {
-            call.begin(caller, arguments, command);
-            reply.beginCommand();
-            call.handle(command);
-        } finally {
-            reply.disableLimit();
-            reply.rewind();
-            reply.leaveNested();
-            reply.restoreErrorCount(errorsBefore);
-            popContext(call, caller.client(), enclosingCommand);
-        }
-    }
-
     /** Whether a command of a transaction or a script is being executed. */
     public boolean isExecuting() {
         return depth > 0;
@@ -183,7 +118,7 @@ public final class AtomicCommandExecutor {
 
     /** Passes an error reply to the innermost command. */
     void noteError(SynapException error) {
-        (depth == 0 ? loop.commandContext() : contextsByDepth.get(depth - 1)).recordError(error);
+        (depth == 0 ? loop.commandContext() : contextsByDepth.get(depth - 1)).recordError(error, isCapturing);
     }
 
     /** Whether the reply of the command is for a script. */
@@ -200,17 +135,13 @@ public final class AtomicCommandExecutor {
         return capturedLength;
     }
 
-    /**
-     * Executes a command, and converts a failure to an error reply. Returns false if the reply exceeded the size limit.
-     */
-    private boolean executeOrReplyWithError(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
-        boolean replyFits = true;
+    /** Executes a command, and converts a failure to an error reply. */
+    private void executeOrReplyWithError(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         RespCommandContext call = pushContext();
         RespClientState client = caller.client();
         String enclosingCommand = client.lastCommand();
         int errorsBefore = reply.errorCount();
         int operationsBefore = access.transaction().operationCount();
-        access.transaction().beginCommand();
         try {
             call.begin(caller, arguments, command);
             checkAndExecute(call, command);
@@ -221,8 +152,9 @@ public final class AtomicCommandExecutor {
             }
         } catch (SynapException e) {
             reply.rewind();
-            // The command has written nothing, so the caller can retry it when the shard is free.
-            if (e instanceof ShardBusyException && access.transaction().operationCount() == operationsBefore) {
+            // EXEC is rolled back before it is retried. A script may retry only this command, if it has written nothing.
+            if (e instanceof ShardBusyException
+                    && (!isCapturing || access.transaction().operationCount() == operationsBefore)) {
                 throw e;
             }
             if (e.code() == ErrorCode.NO_PERMISSION) {
@@ -235,11 +167,7 @@ public final class AtomicCommandExecutor {
                     loop.shared().aclLog().recordRefusal(connection, call.name(), inScript, e);
                 }
             }
-            if (isCapturing && isFailedRead(command.spec(), e)) {
-                access.transaction().noteFailedScriptRead(e);
-            }
             reply.error(e);
-            replyFits = e.code() != ErrorCode.REPLY_TOO_LARGE;
         } catch (RuntimeException e) {
             LOG.error("connection {}: a command failed", client.id(), e);
             reply.rewind();
@@ -249,17 +177,6 @@ public final class AtomicCommandExecutor {
         }
         call.recordMetrics(command, reply.errorCount() != errorsBefore);
         reply.restoreErrorCount(errorsBefore);
-        return replyFits;
-    }
-
-    /**
-     * Returns whether an error kept a script from getting the data that it asked for. The script may then execute only
-     * {@link #COMPENSATING_WRITES}.
-     */
-    private static boolean isFailedRead(CommandSpec spec, SynapException error) {
-        boolean readsOnly = spec.has(RedisCommandFlag.READONLY);
-        return error.code() == ErrorCode.REPLY_TOO_LARGE
-                || ((readsOnly || spec.returnsData()) && ShardTransaction.blocksLaterWrites(error, !readsOnly));
     }
 
     private RespCommandContext pushContext() {
@@ -279,11 +196,15 @@ public final class AtomicCommandExecutor {
         }
     }
 
-    /** Whether a command can change something that is not in a shard, such as its connection. */
-    static boolean hasEffectsOutsideShards(CommandSpec spec) {
+    /** Whether a command can change something that a rollback does not restore, such as its connection. */
+    private static boolean hasExternalEffect(RespCommandEntry command) {
+        CommandSpec spec = command.spec();
         return !spec.keys().hasKeys()
                 && !spec.has(RedisCommandFlag.READONLY)
-                && !COMMANDS_WITHOUT_SHARDS.contains(spec.redisName());
+                && !command.writes()
+                && !command.publishes()
+                && (!COMMANDS_WITHOUT_SHARDS.contains(spec.redisName())
+                        || spec.redisName().equals("UNWATCH"));
     }
 
     private void checkAndExecute(RespCommandContext call, RespCommandEntry command) {
@@ -295,20 +216,19 @@ public final class AtomicCommandExecutor {
                 .recheckPermissions(command.spec(), call.caller().client());
         if (command.writes()) {
             access.requireCanLogWrite();
-            access.admitTransactionWrite(command.spec().has(RedisCommandFlag.DENYOOM));
-            if (isCapturing && !COMPENSATING_WRITES.contains(command.spec().redisName())) {
-                access.transaction().ensureNoFailedScriptRead();
-            }
-            if (isCapturing && !access.transaction().hasWritten()) {
-                // A script passes admission control at its first write. As in Redis, DENYOOM marks commands that are
-                // refused when memory is full.
-                access.admitScript(command.spec().has(RedisCommandFlag.DENYOOM));
+            access.admitTransactionWrite();
+            if (isCapturing
+                    && !access.transaction().hasWritten()
+                    && command.spec().has(RedisCommandFlag.DENYOOM)) {
+                // As in Redis, the first write of a script needs free memory. Otherwise one that adds nothing, such as
+                // an overwrite, would let all later writes exceed the maximum.
+                access.admitEntry(/* bytes= */ 1, /* sparedKey= */ 0, /* sparedLength= */ 0);
             }
         }
         // This begin and commit nest inside the caller's transaction.
         access.begin(shardMaskOf(command.spec(), call.arguments()));
         try {
-            if (hasEffectsOutsideShards(command.spec())) {
+            if (hasExternalEffect(command)) {
                 access.transaction().markExternalEffect();
             }
             call.execute(command);

@@ -100,7 +100,9 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         RespArguments arguments = call.arguments();
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (call.accessFilter().contains(call.argument(key))) {
-                notifier.track(this, call.checkedKeyAddress(key), arguments.length(key));
+                byte[] name = call.checkedName(key).toArray();
+                // A transaction reports its writes at its commit, and an earlier write must not end this tracking.
+                call.access().onCommit(() -> notifier.track(this, name));
             }
         }
     }

@@ -10,8 +10,9 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.node.TransactionAdmission;
-import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called.
  *
  * <p>{@link #enqueue} copies each command off-heap, and accumulates the shards and the write-ahead log space that it needs.
- * {@link #execute} locks those shards, checks the watched keys, and runs the commands. If a later command could be
- * refused after an earlier one has taken effect, a dry run checks all commands first.
+ * {@link #execute} locks those shards, checks the watched keys, and runs the commands. A limit that only Synap has
+ * rolls them all back, see {@link ShardTransaction#noteError}.
  */
 public final class MultiExecTransaction {
     /** Commands that a transaction refuses, because they wait for other threads that would need its locked shards. */
@@ -38,10 +39,7 @@ public final class MultiExecTransaction {
     private static final Set<String> COMMANDS_WITH_UNDECLARED_KEYS =
             Set.of("EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "SORT", "SORT_RO");
 
-    /**
-     * The safety factor for the size limit. A command can log more bytes than its arguments have, and must not hit the
-     * limit after earlier commands were executed.
-     */
+    /** The queued commands count twice in the size limit, because EXEC copies their writes to the log record. */
     private static final int QUEUED_BYTES_FACTOR = 2;
 
     private static final int CHUNK_BYTES_MIN = 512;
@@ -77,13 +75,7 @@ public final class MultiExecTransaction {
     private boolean publishes;
     private boolean isPausedAsWrite;
 
-    /** Whether a queued command can change something other than data, such as its connection. */
-    private boolean hasEffectsOutsideShards;
-
     private boolean failed;
-
-    /** Whether a command can be refused after another one has changed something. */
-    private boolean needsDryRun;
 
     int commandCount() {
         return commandCount;
@@ -158,13 +150,6 @@ public final class MultiExecTransaction {
         appendToQueue(arguments, Math.toIntExact(size), call.reply().allocator);
         // The fold counts the command's keys.
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
-        // A dry run is needed if an earlier command has effects, and this command could be refused at execution.
-        needsDryRun = needsDryRun
-                || ((writesOrPublishes() || hasEffectsOutsideShards)
-                        && (TransactionDryRun.needsDryRun(call.access(), spec, size)
-                                || TransactionDryRun.needsDryRunIfKeyIsRoom(
-                                        spec, call.caller().client().identity().permissions())));
-        hasEffectsOutsideShards |= AtomicCommandExecutor.hasEffectsOutsideShards(spec);
         boolean hasUndeclaredKeys = COMMANDS_WITH_UNDECLARED_KEYS.contains(spec.redisName());
         logBytes += command.writes() || (hasUndeclaredKeys && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
@@ -206,7 +191,7 @@ public final class MultiExecTransaction {
      * the write-ahead log has no space, it executes nothing and postpones the call.
      *
      * @param watch null if no key is watched
-     * @throws SynapException if nothing was executed
+     * @throws SynapException if nothing was executed, or everything was rolled back
      */
     public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
         ShardAccessor access = call.access();
@@ -216,54 +201,37 @@ public final class MultiExecTransaction {
             return;
         }
         admission.check(access);
-        int database = call.caller().client().database();
-        long replyLimit = call.reply().limit();
         access.begin(usesAllShards ? declaredShards | access.groups().servedShards() : declaredShards, usesAllShards);
         try {
             admission.prepare(access);
             if (watch != null && watch.hasChanged(access)) {
                 call.reply().nullArray();
             } else {
-                // After a cache miss, the dry run finds the misses of the other commands together.
-                if (needsDryRun || access.historyReader().isRetrying()) {
-                    dryRunAll(call);
-                }
-                executeAll(call);
+                executeOrRollBack(call);
             }
-        } catch (HistoryMissException e) {
-            // A command needs stream history that is not in memory. EXEC is retried from its first command once that is
-            // loaded, so the connection state is restored.
-            call.caller().client().selectDatabase(database);
-            call.reply().setLimit(replyLimit);
-            throw e;
         } finally {
             access.commit();
         }
     }
 
-    /**
-     * Checks all queued commands in a dry run, without changing data.
-     *
-     * @throws SynapException if the {@link TransactionDryRun} refuses a command
-     */
-    private void dryRunAll(RespCommandContext call) {
+    private void executeOrRollBack(RespCommandContext call) {
+        ShardAccessor access = call.access();
         int database = call.caller().client().database();
-        long limit = call.reply().limit();
-        RespArguments arguments = new RespArguments();
-        call.reply().setLimit(replyBytesMax(call));
-        try (var dryRun = new TransactionDryRun(call.access())) {
-            for (ByteBuf chunk : chunks) {
-                long commandAddress = DirectBufferAddresses.of(chunk);
-                for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
-                    commandAddress = readCommand(commandAddress, arguments);
-                    call.loop().atomicExecutor().checkInDryRun(call.caller(), arguments, dryRun);
-                }
-            }
-            dryRun.throwIfEventsMissing();
+        long replyLimit = call.reply().limit();
+        boolean isComplete = false;
+        access.openJournal();
+        try {
+            executeAll(call);
+            isComplete = true;
+        } catch (ShardBusyException e) {
+            // This exception makes the caller run EXEC again, which must not repeat an effect that remains.
+            throw access.transaction().isRepeatable() ? e : new SynapException(e.code(), String.valueOf(e.getMessage()));
         } finally {
-            call.caller().client().selectDatabase(database);
-            call.access().selectDatabase(database);
-            call.reply().setLimit(limit);
+            call.reply().setLimit(replyLimit);
+            if (!isComplete) {
+                access.rollBack();
+                call.caller().client().selectDatabase(database);
+            }
         }
     }
 
@@ -278,16 +246,14 @@ public final class MultiExecTransaction {
                 : limit;
     }
 
-    /**
-     * Executes the queued commands. Once a reply is too large, the remaining commands are skipped, because they could
-     * delete the data that the client has not received.
-     */
+    /** @throws SynapException if the commands must be rolled back */
     private void executeAll(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        long limit = reply.limit();
+        ShardTransaction transaction = call.access().transaction();
         long memoryBefore = reply.finishedPartsMemoryBytes();
         long allowedBytes = replyBytesMax(call);
-        String refusal = null;
+        String setting =
+                allowedBytes == reply.limit() ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max";
         RespArguments arguments = new RespArguments();
         reply.disableLimit();
         reply.array(commandCount);
@@ -295,29 +261,31 @@ public final class MultiExecTransaction {
             long commandAddress = DirectBufferAddresses.of(chunk);
             for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
                 commandAddress = readCommand(commandAddress, arguments);
-                reply.setLimit(allowedBytes - (reply.finishedPartsMemoryBytes() - memoryBefore));
-                if (refusal != null) {
-                    reply.error(refusal);
-                } else if (!executeOne(call, arguments)
-                        || reply.finishedPartsMemoryBytes() - memoryBefore > allowedBytes) {
-                    refusal = "ERR not executed: the replies exceed "
-                            + (allowedBytes == limit ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max");
+                long remainingBytes = allowedBytes - (reply.finishedPartsMemoryBytes() - memoryBefore);
+                if (remainingBytes < 0) {
+                    transaction.abort(new SynapException(ErrorCode.REPLY_TOO_LARGE));
+                } else {
+                    reply.setLimit(remainingBytes);
+                    executeOne(call, arguments);
+                }
+                SynapException cause = transaction.abortCause();
+                if (cause != null) {
+                    // After a miss, the commands have run without the missing events, so their errors mean nothing.
+                    transaction.throwIfEventsMissing();
+                    throw cause.code() == ErrorCode.REPLY_TOO_LARGE
+                            ? new SynapException(cause.code(), "the replies would exceed " + setting)
+                            : cause;
                 }
             }
         }
-        reply.setLimit(limit);
+        transaction.throwIfEventsMissing();
     }
 
-    /** Executes one queued command. Returns false if its reply is too large. */
-    private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
-        call.access().transaction().beginStep();
+    private static void executeOne(RespCommandContext call, RespArguments arguments) {
         try {
-            return call.loop().atomicExecutor().execute(call.caller(), arguments);
+            call.loop().atomicExecutor().execute(call.caller(), arguments);
         } catch (HistoryMissException e) {
-            throw e;
-        } catch (SynapException e) {
-            call.reply().error(e);
-            return true;
+            call.access().transaction().collectMiss(e);
         }
     }
 

@@ -115,8 +115,8 @@ public final class RespCommandContext {
     }
 
     /** Reports an error reply of this command to the enclosing transaction. */
-    void recordError(SynapException error) {
-        access.transaction().noteError(error, receivesMessages);
+    void recordError(SynapException error, boolean isInScript) {
+        access.transaction().noteError(error, receivesMessages, isInScript);
     }
 
     /** Creates a context for the commands that run inside a transaction or script. */

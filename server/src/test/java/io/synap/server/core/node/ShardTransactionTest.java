@@ -161,7 +161,7 @@ final class ShardTransactionTest {
         client.access.begin(shard("a"));
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 200; i++) {
-                        client.access.admitTransactionWrite(false);
+                        client.access.admitTransactionWrite();
                         client.set("a", 1 << 20);
                     }
                 })

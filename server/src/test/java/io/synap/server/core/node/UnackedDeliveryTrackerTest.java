@@ -2,7 +2,6 @@ package io.synap.server.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.value.NativeByteString;
 import java.util.Objects;
@@ -76,11 +75,8 @@ final class UnackedDeliveryTrackerTest {
 
         UnackedDeliveryTracker.Checkpoint earlier =
                 Objects.requireNonNull(tracker.checkpoint(name.address(), name.length()));
-        OperationOutcome nack = new OperationOutcome();
-        nack.addItem(null, 1);
-        nack.addItem(null, 2);
         second.add(1, 2);
-        earlier.removeSettled(nack);
+        earlier.removeSettled(new long[] {1, 2});
 
         assertThat(first.close()).isEmpty();
         assertThat(second.close()).containsExactly(new UnackedDeliveryTracker.Delivery(1, 2));

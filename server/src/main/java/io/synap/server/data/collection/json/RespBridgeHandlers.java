@@ -159,9 +159,7 @@ public final class RespBridgeHandlers {
                 ConnectionState.DEFAULT,
                 idempotencySessionFor(spec));
         BiConsumer<ResultEncoder, RespReplyTree> writer = (out, value) -> {
-            if (accessor.transaction().dryRun() == null) {
-                counts.count(mapping);
-            }
+            counts.count(mapping);
             if (value.isNull() && mustExist) {
                 String key = JsonObjectReader.shorten(Objects.requireNonNullElse(payload.displayText("key"), ""));
                 throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key '" + key + "', or no such item in it");

@@ -11,7 +11,6 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
@@ -19,7 +18,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -32,7 +30,6 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.node.TransactionAdmission;
-import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -58,7 +55,7 @@ import java.util.Set;
  * <ol>
  *   <li>Planning resolves each command, checks its permissions and finds its shards.
  *   <li>One shard transaction locks the shards. If a watched key, room or receipt has changed, the transaction aborts.
- *   <li>Admission control and, if needed, a {@link TransactionDryRun} find refusals before the first change.
+ *   <li>Admission control checks the transaction as a whole.
  *   <li>The usual handlers run in order, each with a {@link TransactionStepCall} that never waits.
  * </ol>
  *
@@ -330,7 +327,6 @@ final class TransactionHandlers {
                             out.beginObject().name("success").flag(unchanged);
                             if (unchanged) {
                                 admit(planned);
-                                dryRunIfNeeded(call, planned);
                                 out.name("results").beginArray();
                                 Set<Bytes> oversizedNames = new HashSet<>();
                                 planned.forEach(plannedStep -> executeStep(call, plannedStep, out, oversizedNames));
@@ -360,63 +356,6 @@ final class TransactionHandlers {
     }
 
     /**
-     * Simulates the commands if one that follows the first write could be refused, so that the transaction fails before
-     * it changes anything. After a cache miss, it also finds the misses of the other commands together.
-     *
-     * @throws SynapException see {@link TransactionDryRun#dryRunCommand}
-     */
-    private void dryRunIfNeeded(CommandCall call, List<PlannedStep> planned) {
-        if (!accessor.historyReader().isRetrying()
-                && planned.stream()
-                        .dropWhile(plannedStep -> !TransactionDryRun.mayWriteOrPublish(plannedStep.effective()))
-                        .skip(1)
-                        .noneMatch(this::needsDryRun)) {
-            return;
-        }
-        JsonResultEncoder results = new JsonResultEncoder(256);
-        results.beginArray();
-        try (var dryRun = new TransactionDryRun(accessor)) {
-            for (PlannedStep plannedStep : planned) {
-                CommandSpec spec = plannedStep.effective();
-                plannedStep
-                        .names()
-                        .forEach(name ->
-                                dryRun.recordName(spec, scratch.set(name).address(), name.length));
-                int resultStart = results.size();
-                // Keep a simulated result only if the real execution will repeat it, so that only such results count
-                // towards the size limit.
-                if (needsDryRun(plannedStep)
-                        && !dryRun.dryRunCommand(spec, () -> runHandler(call, plannedStep, results))) {
-                    results.truncate(resultStart);
-                }
-                dryRun.endCommand(spec);
-            }
-            dryRun.throwIfEventsMissing();
-        }
-    }
-
-    /** Whether a command's key names an existing room (a stream) for which the client may lack permission. */
-    private boolean needsRoomPermissionCheck(PlannedStep step) {
-        return TransactionDryRun.needsDryRunIfKeyIsRoom(
-                        step.effective(), executor.currentReply().identity().permissions())
-                && step.names().stream()
-                        .anyMatch(name ->
-                                accessor.rooms().roomExists(scratch.set(name).address(), name.length));
-    }
-
-    private boolean needsDryRun(PlannedStep step) {
-        CommandSpec spec = step.effective();
-        boolean hasResult = TransactionDryRun.supportsDryRun(spec) && (!spec.writes() || spec.returnsData());
-        // The size is tripled because a character takes up to three bytes in UTF-8. Internal job queues are not
-        // checked: a refused message must fail only its own command, which the job records as a failed run.
-        return (hasResult
-                        || needsRoomPermissionCheck(step)
-                        || TransactionDryRun.needsDryRun(accessor, spec, 3 * step.bytes()))
-                && !(spec.domain() == PermissionDomain.QUEUE
-                        && step.names().stream().anyMatch(InternalQueues::isInternal));
-    }
-
-    /**
      * Executes one command. As in Redis, a failure does not stop the others, with the exceptions of
      * {@link ShardTransaction#noteError}. A write is refused if it could change data that was too large to return.
      *
@@ -425,13 +364,12 @@ final class TransactionHandlers {
     private void executeStep(CommandCall call, PlannedStep planned, JsonResultEncoder out, Set<Bytes> oversizedNames) {
         CommandSpec spec = planned.command().spec();
         int resultStart = out.size();
-        accessor.transaction().beginStep();
         try {
             if (spec.writes() && !oversizedNames.isEmpty() && mayChangeAny(planned, oversizedNames)) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
-                accessor.admitTransactionWrite(planned.effective().has(RedisCommandFlag.DENYOOM));
+                accessor.admitTransactionWrite();
             }
             // A HistoryMissException (stream events must be loaded from disk) restarts the whole transaction. Any other
             // error becomes this command's result.
@@ -445,7 +383,6 @@ final class TransactionHandlers {
                         .auditRefusal(
                                 spec.name(), executor.currentReply().authState().host(), e);
             }
-            accessor.transaction().noteError(e, planned.effective().isBlockingConsume());
             out.truncate(resultStart);
             out.beginObject().name("error").text(String.valueOf(e.getMessage()));
             out.name("code").text(e.code().name()).endObject();

@@ -13,7 +13,6 @@ import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.oplog.StreamOperation.Trim;
 import io.synap.server.core.node.RestrictionException;
 import io.synap.server.core.node.ShardTransaction;
-import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
@@ -75,10 +74,6 @@ public final class RespStreamCommands {
         if (options.hasId && options.id.kind() == EventId.Kind.EXPLICIT && options.id.isZero()) {
             throw new SynapException(ErrorCode.EVENT_ID_ZERO);
         }
-        if (call.access().transaction().dryRun() != null) {
-            dryRunAdd(call, idIndex);
-            return;
-        }
         // Try without creating the room first. It nearly always exists, and only a creation needs the check of the room
         // limit.
         OperationOutcome outcome = append(call, idIndex, /* create= */ false);
@@ -95,26 +90,10 @@ public final class RespStreamCommands {
         }
     }
 
-    /**
-     * Validates XADD in the dry run that precedes a transaction. A dry run executes no operations and so never yields
-     * ROOM_NOT_FOUND, which is why the room's existence is checked explicitly.
-     */
-    private void dryRunAdd(RespCommandContext call, int idIndex) {
-        encodeAppend(call, idIndex, /* create= */ false);
-        if (!options.existingOnly && !reader.exists(call.checkedName(1))) {
-            var _ = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, /* create= */ true));
-        }
-        call.reply().nullBulk();
-    }
-
     private OperationOutcome append(RespCommandContext call, int idIndex, boolean create) {
-        encodeAppend(call, idIndex, create);
-        return streamService.append(idRecorder);
-    }
-
-    private void encodeAppend(RespCommandContext call, int idIndex, boolean create) {
         streamService.beginAppend(call.checkedName(1), create);
-        if (options.trims() && mayTrimOrThrow(call, options.trim())) {
+        if (options.trims()) {
+            ensureTrimKeepsUndelivered(call, options.trim());
             streamService.withTrim(options.trim());
         }
         if (options.hasId) {
@@ -125,41 +104,31 @@ public final class RespStreamCommands {
         for (int i = idIndex + 1; i < call.count(); i += 2) {
             streamService.field(call.argument(i), call.argument(i + 1));
         }
+        return streamService.append(idRecorder);
     }
 
     /**
-     * Returns whether XADD may apply its trim. An earlier XREADGROUP of the same transaction may have been refused by a
-     * limit that Redis lacks, and the trim must not remove the events that this read would have delivered. If it could,
-     * and the transaction has already written, only the trim is skipped, because failing would lose the appended event.
+     * An earlier XREADGROUP of the same transaction may have been refused by a limit that Redis lacks, and the trim of
+     * XADD must not remove the events that this read would have delivered.
      *
-     * @throws RestrictionException if the trim could remove such events, and nothing has changed yet
+     * @throws RestrictionException if the trim could remove such events
      */
-    private boolean mayTrimOrThrow(RespCommandContext call, Trim trim) {
+    private void ensureTrimKeepsUndelivered(RespCommandContext call, Trim trim) {
         if (!call.access().transaction().hasRefusedRead(call.checkedName(1))) {
-            return true;
+            return;
         }
         try {
             StreamRoom room = streamService.lockAndFindRoom(call.checkedName(1));
             RoomConsumerGroups groups = room == null ? null : room.groups();
             if (groups == null) {
-                return true;
+                return;
             }
             for (SharedConsumerGroup group : groups.all()) {
                 if (canRemoveUndelivered(trim, group)) {
-                    if (call.access().transaction().hasEarlierCommandWritten()) {
-                        return false;
-                    }
-                    TransactionDryRun dryRun = call.access().transaction().dryRun();
-                    if (dryRun != null) {
-                        // Make this refusal abort the transaction, even though an earlier command has used the same
-                        // stream.
-                        dryRun.markIndependent();
-                    }
                     throw new RestrictionException(
                             ErrorCode.LIMIT_REACHED, ShardTransaction.UNDELIVERED_EVENTS_MESSAGE);
                 }
             }
-            return true;
         } finally {
             streamService.unlock();
         }

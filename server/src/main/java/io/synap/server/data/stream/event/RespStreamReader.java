@@ -13,7 +13,6 @@ import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.node.HistoryReader;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -133,14 +132,7 @@ public final class RespStreamReader {
             if (exists(call.checkedName(room))) {
                 return write.get();
             }
-            TransactionDryRun dryRun = access.transaction().dryRun();
-            // A transaction's dry run creates nothing, so it counts all rooms that it would have created.
-            int createdRooms = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.checkedName(room));
-            // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail
-            // halfway.
-            limits.checkCanCreateRooms(
-                    call.loop().node().engine(),
-                    createdRooms - access.transaction().allowedCountOvershoot());
+            limits.checkCanCreateRoom(call.loop().node().engine());
             Settings defaults = access.defaultRoomSettings(call.checkedName(room));
             if (defaults != null) {
                 var _ = streamService.configure(call.checkedName(room), Mode.CREATE, defaults);

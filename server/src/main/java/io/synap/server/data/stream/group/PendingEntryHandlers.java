@@ -155,7 +155,9 @@ public final class PendingEntryHandlers {
         adapter.requireLogCapacity(FILTER_LOG_BYTES);
         OperationOutcomes.checked(
                 deadLetters.redrive(adapter.room(), adapter.group, readFilter(fields), limit, (int) rate));
-        redriveListener.onRedriveStarted(requester, Bytes.of(adapter.room()), Bytes.of(adapter.group));
+        Bytes room = Bytes.of(adapter.room());
+        Bytes group = Bytes.of(adapter.group);
+        adapter.groupService().access().onCommit(() -> redriveListener.onRedriveStarted(requester, room, group));
         writeRedriveState(call.out());
     }
 
