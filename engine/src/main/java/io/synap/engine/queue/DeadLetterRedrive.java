@@ -84,6 +84,23 @@ final class DeadLetterRedrive {
         nextPublishMicros = now * 1000;
     }
 
+    DeadLetterRedrive(DeadLetterRedrive original) {
+        number = original.number;
+        reasonAndFlags = original.reasonAndFlags;
+        errorFilter = original.errorFilter;
+        deadLetteredFromMillis = original.deadLetteredFromMillis;
+        deadLetteredBeforeMillis = original.deadLetteredBeforeMillis;
+        perSecond = original.perSecond;
+        endLetterNumber = original.endLetterNumber;
+        remaining = original.remaining;
+        position = original.position;
+        nextPublishMicros = original.nextPublishMicros;
+        active = original.active;
+        halted = original.halted;
+        redriven = original.redriven;
+        deadLetteredAgain = original.deadLetteredAgain;
+    }
+
     /**
      * Starts a redrive of the dead letters numbered below {@code endLetterNumber}. The reader is positioned after the
      * first byte of a BEGIN_REDRIVE body.

@@ -61,12 +61,22 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         QueueMessageBlock.setState(message, QueueMessageState.DEAD);
         QueueMessageBlock.setFirstStateWord(message, number);
         QueueMessageBlock.setSecondStateWord(message, 0);
+        insert(message);
+    }
+
+    private void insert(long message) {
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> remove(message));
+        }
         restore(message);
-        byteCounter.insert(byId, QueueMessageBlock.id(message), 0, number);
+        byteCounter.insert(byId, QueueMessageBlock.id(message), 0, QueueMessageBlock.deadLetterNumber(message));
     }
 
     /** Removes a dead letter; its block is not freed. */
     void remove(long message) {
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> insert(message));
+        }
         byteCounter.remove(letters, QueueMessageBlock.deadLetterNumber(message));
         byteCounter.remove(byId, QueueMessageBlock.id(message), 0);
         byteCounter.add(-QueueMessageBlock.bytes(message));
@@ -104,9 +114,8 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
     }
 
     /** Subtracts the store from the used memory. {@link #free} frees the blocks later. */
-    void close() {
-        byteCounter.close();
-        var _ = letters.retire();
+    void retire() {
+        memory.retire(this, byteCounter, letters);
     }
 
     @Override

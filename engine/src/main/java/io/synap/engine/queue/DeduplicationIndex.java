@@ -103,6 +103,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     /** Records that all messages with lower ids were purged, so that their deduplication ids can be reused. */
     void onPurged(long below) {
+        if (memory.journal.isOpen()) {
+            long before = purgedBelowId;
+            memory.journal.add(() -> purgedBelowId = before);
+        }
         purgedBelowId = below;
     }
 
@@ -120,6 +124,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
             long block = records.get(number);
             if (messageId(block) == messageId) {
                 records.beforeChange(number);
+                if (memory.journal.isOpen()) {
+                    long before = RawMemory.getLong(block + MESSAGE_ID_OFFSET);
+                    memory.journal.add(() -> RawMemory.putLong(block + MESSAGE_ID_OFFSET, before));
+                }
                 RawMemory.putLong(block + MESSAGE_ID_OFFSET, messageId | flag);
                 return;
             }
@@ -147,6 +155,13 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         RawMemory.putLong(block + MESSAGE_ID_OFFSET, messageId);
         RawMemory.putShort(block + ID_LENGTH_OFFSET, (short) length);
         RawMemory.copy(id, block + HEADER_BYTES, length);
+        insert(number, block);
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> remove(number));
+        }
+    }
+
+    private void insert(long number, long block) {
         store(number, block);
         addToIndexes(number, block);
     }
@@ -158,13 +173,21 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     /** Removes the record that expires first. The index must not be empty. */
     void expireFirst() {
-        long number = byExpiry.firstMinor();
+        remove(byExpiry.firstMinor());
+    }
+
+    private void remove(long number) {
         long block = records.get(number);
         byteCounter.remove(byExpiry, expiryMillis(block), number);
         byteCounter.remove(byHash, hash(block), newestFirstKey(number));
         byteCounter.remove(records, number);
         byteCounter.add(-bytes(block));
-        memory.nodes.free(block);
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> insert(number, block));
+            memory.atCommit(() -> memory.nodes.free(block));
+        } else {
+            memory.nodes.free(block);
+        }
     }
 
     /** Stores a shard image item, which is a record number and a block. {@link #finishRestore} indexes it. */
@@ -207,12 +230,11 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     /** Subtracts the index from the used memory. {@link #free} frees the blocks later. */
-    void close() {
-        byteCounter.close();
-        var _ = records.retire();
+    void retire() {
+        memory.retire(this, byteCounter, records);
     }
 
-    /** Frees up to this many items of each structure of a closed index, and returns whether any remain. */
+    /** Frees up to this many items of each structure of a retired index, and returns whether any remain. */
     @Override
     public boolean free(int limit) {
         boolean more = byHash.removeFirst(limit);

@@ -1,5 +1,6 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
@@ -49,11 +50,13 @@ final class DeletedQueueTombstones {
     }
 
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     /** The tombstones by the sequence of the deletion. */
     private final TreeMap<Long, Tombstone> tombstones = new TreeMap<>();
 
-    DeletedQueueTombstones(CopyOnWriteUnitRegistry units) {
+    DeletedQueueTombstones(CopyOnWriteUnitRegistry units, UndoJournal journal) {
         this.units = units;
+        this.journal = journal;
     }
 
     /** Whether the body of a QUEUE_IMAGE describes a removed queue. */
@@ -78,6 +81,9 @@ final class DeletedQueueTombstones {
     private void put(Tombstone tombstone) {
         tombstones.put(tombstone.sequence, tombstone);
         units.add(tombstone);
+        if (journal.isOpen()) {
+            journal.add(() -> remove(tombstone));
+        }
     }
 
     /** Removes the entry of a queue that is created again; returns the id for its next message. */
@@ -95,6 +101,9 @@ final class DeletedQueueTombstones {
         units.beforeChange(tombstone);
         units.remove(tombstone);
         tombstones.remove(tombstone.sequence);
+        if (journal.isOpen()) {
+            journal.add(() -> put(tombstone));
+        }
     }
 
     long digest(long state) {

@@ -140,7 +140,7 @@ final class DeliveryFailureHandler {
         }
         long deadLetter = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, event, error, errorLength, reason.code(), now);
-        queue.memory.messages.free(message);
+        queue.memory.freeReplaced(message);
         queue.ownDeadLetters().add(deadLetter, queue.nextDeadLetterNumber++);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
@@ -171,7 +171,7 @@ final class DeliveryFailureHandler {
                 /* errorLength= */ 0,
                 /* reason= */ 0,
                 now);
-        queue.memory.messages.free(deadLetter);
+        queue.memory.freeReplaced(deadLetter);
         DeliveryHistory.setJob(QueueMessageBlock.historyAddress(message), redriveNumber);
         QueueMessageBlock.resetDeliveryCount(message);
         if (QueueMessageBlock.ttlDeadline(message) <= now

@@ -27,6 +27,15 @@ final class DeliveryRateWindow {
     private int size;
     private long total;
 
+    DeliveryRateWindow copy() {
+        DeliveryRateWindow copy = new DeliveryRateWindow();
+        copy.times = times.clone();
+        copy.counts = counts.clone();
+        copy.size = size;
+        copy.total = total;
+        return copy;
+    }
+
     /** The deliveries of all entries, including those that have expired but are not removed yet. */
     long total() {
         return total;

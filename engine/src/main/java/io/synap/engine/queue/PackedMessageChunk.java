@@ -14,7 +14,7 @@ import io.synap.protocol.memory.RawMemory;
  *        44  u16  offset of the first entry
  *        46  u16  offset of the end of the last entry
  *        48  u16  size of the chunk
- *        50  u16  the highest id that was appended, minus the base id
+ *        50  u16  an upper bound of the ids, minus the base id
  *        52  the entries
  * entry:  0  u16  id, minus the base id
  *         2  u12  length of the body
@@ -91,7 +91,7 @@ final class PackedMessageChunk {
         return QueueMessageBlock.id(chunk);
     }
 
-    /** The highest id that was appended; that entry may have been removed. */
+    /** An upper bound of the ids: that of the last entry, unless a later one was removed. */
     static long lastId(long chunk) {
         return baseId(chunk) + RawMemory.getUnsignedShort(chunk + LAST_ID_OFFSET);
     }
@@ -194,6 +194,10 @@ final class PackedMessageChunk {
             return;
         }
         long laterBytes = end(chunk) - next;
+        if (laterBytes == 0) {
+            // After a rollback, the next message gets the same id.
+            RawMemory.putShort(chunk + LAST_ID_OFFSET, (short) (RawMemory.getUnsignedShort(entry) - 1));
+        }
         RawMemory.copy(next, entry, laterBytes);
         RawMemory.putShort(chunk + END_OFFSET, (short) (entry + laterBytes - chunk));
     }

@@ -117,11 +117,14 @@ final class PackedMessageList {
     private long take(long chunk, long entry) {
         long message = memory.allocateMessage(PackedMessageChunk.messageLength(entry));
         PackedMessageChunk.unpack(chunk, entry, message);
+        // A rollback removes the newest message, and the next one takes its space.
+        boolean isNewest = chunk == openChunk && PackedMessageChunk.nextEntry(entry) == PackedMessageChunk.end(chunk);
         PackedMessageChunk.remove(chunk, entry);
         cursorChunk = 0;
         if (PackedMessageChunk.isEmpty(chunk)) {
             drop(chunk);
-        } else if (PackedMessageChunk.usedBytes(chunk) < PackedMessageChunk.size(chunk) / 2
+        } else if (!isNewest
+                && PackedMessageChunk.usedBytes(chunk) < PackedMessageChunk.size(chunk) / 2
                 && (chunk != firstChunk || !hasChunkAfterFirst())) {
             // The first of several chunks is being consumed, and is not worth copying.
             move(chunk, PackedMessageChunk.usedBytes(chunk));

@@ -2,6 +2,7 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
@@ -104,6 +105,45 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The deadline in the schedule of {@link ShardQueueStore}. */
     long scheduledDeadline = Long.MAX_VALUE;
 
+    /** The {@linkplain UndoJournal#serial transaction} that has last saved a {@link BeforeImage}. */
+    long savedInTransaction;
+
+    /**
+     * The fields of a queue before a transaction. The backlog, the dead letters, the deduplication ids and the consumers
+     * journal their own changes, so only the references to them are saved.
+     */
+    final class BeforeImage {
+        private final long[] savedSettings = settings;
+        private final long[] savedCounters = counters.clone();
+        private final QueueConsumerTable savedConsumers = consumers;
+        private final DeduplicationIndex savedDedup = dedup;
+        private final QueueBacklog savedBacklog = backlog;
+        private final DeadLetterStore savedDeadLetters = deadLetters;
+        private final long savedNextId = nextId;
+        private final long savedNextDeadLetterNumber = nextDeadLetterNumber;
+        private final long savedNextDedupNumber = nextDedupNumber;
+        private final long savedDeliveryCounter = deliveryCounter;
+        private final long savedTailRequeueCount = tailRequeueCount;
+        private final QueueRedriveRegistry savedRedrives = redrives == shared.noRedrives ? redrives : redrives.copy();
+        private final @Nullable DeliveryRateWindow savedRateWindow = rateWindow == null ? null : rateWindow.copy();
+
+        void restore() {
+            settings = savedSettings;
+            counters = savedCounters;
+            consumers = savedConsumers;
+            dedup = savedDedup;
+            backlog = savedBacklog;
+            deadLetters = savedDeadLetters;
+            nextId = savedNextId;
+            nextDeadLetterNumber = savedNextDeadLetterNumber;
+            nextDedupNumber = savedNextDedupNumber;
+            deliveryCounter = savedDeliveryCounter;
+            tailRequeueCount = savedTailRequeueCount;
+            redrives = savedRedrives;
+            rateWindow = savedRateWindow;
+        }
+    }
+
     Queue(SharedQueueParts shared, byte[] name, int number) {
         this.shared = shared;
         this.memory = shared.memory;
@@ -115,7 +155,6 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         redrives = shared.noRedrives;
         backlog = new QueueBacklog(memory, imageCodec);
         deadLetters = shared.noDeadLetters;
-        memory.used.add(metadataBytes());
     }
 
     @Override
@@ -161,7 +200,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     QueueConsumerTable ownConsumers() {
         if (consumers == shared.noConsumers) {
-            consumers = new QueueConsumerTable(memory.hashSeed);
+            consumers = new QueueConsumerTable(memory.hashSeed, memory.journal);
         }
         return consumers;
     }
@@ -468,7 +507,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     private void removeUnleased(long now) {
         for (long message = backlog.oldestUnleased(); message != 0; message = backlog.oldestUnleased()) {
             backlog.remove(message, now);
-            memory.free(message);
+            memory.recycle(message);
         }
     }
 
@@ -479,29 +518,24 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     private void replaceBacklog(QueueBacklog replacement) {
-        backlog.close();
-        memory.retire(backlog);
+        backlog.retire();
         backlog = replacement;
     }
 
     private void retireDeadLetters() {
         if (deadLetters != shared.noDeadLetters) {
-            deadLetters.close();
-            memory.retire(deadLetters);
+            deadLetters.retire();
             deadLetters = shared.noDeadLetters;
         }
     }
 
     /** Retires all of the queue's data, which is then freed incrementally. */
     void close() {
-        backlog.close();
-        memory.retire(backlog);
+        backlog.retire();
         retireDeadLetters();
         if (dedup != shared.noDedupIds) {
-            dedup.close();
-            memory.retire(dedup);
+            dedup.retire();
         }
-        memory.used.add(-metadataBytes());
     }
 
     /**
@@ -538,7 +572,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
     }
 
-    private long metadataBytes() {
+    long metadataBytes() {
         return METADATA_BYTES + name.length;
     }
 

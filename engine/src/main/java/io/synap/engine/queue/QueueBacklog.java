@@ -189,6 +189,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
 
     /** Adds a message that becomes deliverable at {@code notBefore}; 0 means immediately. */
     void add(long message, long notBefore, long now) {
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> {
+                var _ = discard(QueueMessageBlock.id(message));
+            });
+        }
         store(message);
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
             activate(message, notBefore, now);
@@ -219,6 +224,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         countsByState[QueueMessageState.READY.code()]++;
         becameReady = true;
         addTimer(message);
+        if (memory.journal.isOpen()) {
+            long id = QueueMessageBlock.id(message);
+            memory.journal.add(() -> memory.free(discard(id)));
+        }
         return true;
     }
 
@@ -303,6 +312,28 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     /** Removes a message; its block is not freed. */
     void remove(long message, long now) {
         boolean active = QueueMessageBlock.state(message) != QueueMessageState.WAITING;
+        removeFromIndexes(message);
+        if (active && QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+            activateChainHead(QueueMessageBlock.orderingKeyHash(message), now);
+        }
+    }
+
+    /** Removes a message for a rollback, which changes no other message. Returns its block; 0 if there is none. */
+    long discard(long id) {
+        long message = getForChange(id);
+        if (message != 0) {
+            removeFromIndexes(message);
+        }
+        return message;
+    }
+
+    /** Adds a message for a rollback, in the state that its block has. */
+    void reinsert(long message) {
+        store(message);
+        addToIndexes(message);
+    }
+
+    private void removeFromIndexes(long message) {
         long id = QueueMessageBlock.id(message);
         leaveState(message);
         byteCounter.remove(messages, id);
@@ -310,11 +341,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         bytes -= size;
         byteCounter.add(-size);
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
-            long chain = QueueMessageBlock.orderingKeyHash(message);
-            byteCounter.remove(chains, chain, id);
-            if (active) {
-                activateChainHead(chain, now);
-            }
+            byteCounter.remove(chains, QueueMessageBlock.orderingKeyHash(message), id);
         }
     }
 
@@ -322,12 +349,20 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     void replaceLeasedBlock(long message, long replacement) {
         long delta = QueueMessageBlock.bytes(replacement) - QueueMessageBlock.bytes(message);
         long id = QueueMessageBlock.id(message);
-        messages.beforeChange(id);
+        beforeChange(message, id);
         messages.updateAddress(id, replacement);
         bytes += delta;
         leasedBytes += delta;
         byteCounter.add(delta);
-        memory.messages.free(message);
+        memory.freeReplaced(message);
+    }
+
+    /** Saves a message to the open images and to the undo journal. It must be in the indexes of its state. */
+    private void beforeChange(long message, long id) {
+        messages.beforeChange(id);
+        if (memory.journal.isOpen()) {
+            memory.journal.add(QueueMessageBeforeImage.of(this, message));
+        }
     }
 
     /** Relocates a block for defragmentation, and returns false if it is not a message or chunk of this backlog. */
@@ -345,7 +380,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         return true;
     }
 
-    /** Takes over the LEASED messages of a backlog that is about to be closed. This backlog must be empty. */
+    /** Takes over the LEASED messages of a backlog that is about to be retired. This backlog must be empty. */
     void adoptLeasedMessages(QueueBacklog source) {
         leases = source.leases;
         largestPayloadBytes = source.largestPayloadBytes;
@@ -367,6 +402,26 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         bytes = leasedBytes;
         byteCounter.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
         byteCounter.addPages(messages.pageCount());
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> returnLeasedMessages(source));
+        }
+    }
+
+    /** Undoes {@link #adoptLeasedMessages}, which has left the counts of the source as they were. */
+    private void returnLeasedMessages(QueueBacklog source) {
+        leases.forEachMinor(id -> {
+            long message = messages.get(id);
+            messages.remove(id);
+            if (source.messages.get(id) == 0) {
+                source.messages.put(id, message);
+            } else {
+                // The source has kept the original for an open image.
+                memory.free(message);
+            }
+        });
+        source.leases = leases;
+        leases = memory.emptyIndex;
+        retire();
     }
 
     private static boolean isLeased(long message) {
@@ -402,19 +457,22 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
 
     /** Puts all messages of an image into their indexes. */
     void finishRestore() {
-        forEachUnpacked(message -> {
-            if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
-                addToChain(QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message));
-            }
-            QueueMessageState state = QueueMessageBlock.state(message);
-            if (state == QueueMessageState.LEASED) {
-                enterLease(message, QueueMessageBlock.firstStateWord(message));
-            } else {
-                enterState(message, state, QueueMessageBlock.firstStateWord(message));
-            }
-        });
+        forEachUnpacked(this::addToIndexes);
         ready.finishRestore();
         becameReady = false;
+    }
+
+    /** Adds a stored message to its chain, and to the indexes of the state that its block has. */
+    private void addToIndexes(long message) {
+        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+            addToChain(QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message));
+        }
+        QueueMessageState state = QueueMessageBlock.state(message);
+        if (state == QueueMessageState.LEASED) {
+            enterLease(message, QueueMessageBlock.firstStateWord(message));
+        } else {
+            enterState(message, state, QueueMessageBlock.firstStateWord(message));
+        }
     }
 
     @Override
@@ -444,12 +502,11 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     }
 
     /** Subtracts the backlog from the used memory. {@link #free} frees the blocks later. */
-    void close() {
-        byteCounter.close();
-        var _ = messages.retire();
+    void retire() {
+        memory.retire(this, byteCounter, messages);
     }
 
-    /** Frees up to this many items of each structure of a closed backlog, and returns whether any remain. */
+    /** Frees up to this many items of each structure of a retired backlog, and returns whether any remain. */
     @Override
     public boolean free(int limit) {
         boolean more = ready.free(limit);
@@ -523,7 +580,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     /** Removes a message from the indexes of its state. */
     private void leaveState(long message) {
         long id = QueueMessageBlock.id(message);
-        messages.beforeChange(id);
+        beforeChange(message, id);
         QueueMessageState state = QueueMessageBlock.state(message);
         countsByState[state.code()]--;
         if (state == QueueMessageState.LEASED) {

@@ -1,5 +1,6 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.protocol.memory.RawMemory;
@@ -46,6 +47,7 @@ final class QueueConsumerTable {
         }
     }
 
+    private final UndoJournal journal;
     private final NameTable<Consumer> byName;
     private @Nullable Consumer[] byNumber = new Consumer[4];
     private int[] freeNumbers = new int[4];
@@ -53,7 +55,8 @@ final class QueueConsumerTable {
     private int nextNumber;
     private int activeCount;
 
-    QueueConsumerTable(long hashSeed) {
+    QueueConsumerTable(long hashSeed, UndoJournal journal) {
+        this.journal = journal;
         byName = new NameTable<>(hashSeed);
     }
 
@@ -85,7 +88,12 @@ final class QueueConsumerTable {
             evictIdle();
         }
         int number = freeCount > 0 ? freeNumbers[--freeCount] : nextNumber++;
-        return put(new Consumer(RawMemory.toArray(name, length), number));
+        Consumer consumer = new Consumer(RawMemory.toArray(name, length), number);
+        put(consumer);
+        if (journal.isOpen()) {
+            journal.add(() -> remove(consumer));
+        }
+        return consumer;
     }
 
     /** Adds a consumer of an image; its number of messages is counted when they are restored. */
@@ -110,12 +118,18 @@ final class QueueConsumerTable {
         if (consumer.inFlight++ == 0) {
             activeCount++;
         }
+        if (journal.isOpen()) {
+            journal.add(() -> decrementInFlight(consumer.number));
+        }
     }
 
     void decrementInFlight(long number) {
         Consumer consumer = ofNumber(number);
         if (--consumer.inFlight == 0) {
             activeCount--;
+        }
+        if (journal.isOpen()) {
+            journal.add(() -> incrementInFlight(consumer));
         }
     }
 
@@ -137,23 +151,33 @@ final class QueueConsumerTable {
         return number < byNumber.length ? byNumber[number] : null;
     }
 
-    private Consumer put(Consumer consumer) {
+    private void put(Consumer consumer) {
         if (consumer.number >= byNumber.length) {
             byNumber = Arrays.copyOf(byNumber, Math.max(2 * byNumber.length, consumer.number + 1));
         }
         byNumber[consumer.number] = consumer;
         byName.add(consumer);
-        return consumer;
     }
 
     private void evictIdle() {
         for (int number = 0; number < nextNumber; number++) {
             Consumer consumer = get(number);
             if (consumer != null && consumer.inFlight == 0) {
-                byName.remove(consumer);
-                byNumber[number] = null;
-                releaseNumber(number);
+                remove(consumer);
             }
+        }
+    }
+
+    private void remove(Consumer consumer) {
+        byName.remove(consumer);
+        byNumber[consumer.number] = null;
+        releaseNumber(consumer.number);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                // The free numbers are a stack, so this consumer's number is on top again.
+                freeCount--;
+                put(consumer);
+            });
         }
     }
 

@@ -2,14 +2,21 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
+import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.NativeBuffer;
 import java.util.ArrayDeque;
 
-/** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
+/**
+ * The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock.
+ *
+ * <p>While the undo journal is open, the block of a message keeps its address: it is not relocated, and it is freed only
+ * at the commit.
+ */
 final class QueueMemory {
     /** Data that was detached from its queue and is freed incrementally. */
     interface Reclaimable {
@@ -39,6 +46,7 @@ final class QueueMemory {
 
     final LargeValueAllocator largePayloads;
     final CopyOnWriteUnitRegistry units;
+    final UndoJournal journal;
     final long hashSeed;
     final SingleWriterCounter used = new SingleWriterCounter();
 
@@ -64,6 +72,7 @@ final class QueueMemory {
         emptyIndex = new OrderedIndex(nodes);
         largePayloads = new LargeValueAllocator(parts.pool());
         units = parts.units();
+        journal = parts.journal();
         hashSeed = parts.hashSeed();
     }
 
@@ -85,9 +94,14 @@ final class QueueMemory {
                 : messages.allocate(bytes);
     }
 
-    /** Like {@link #free}, but may keep the block for {@link #allocateMessage} until {@link #reclaimMemory}. */
+    /**
+     * Frees a message that an operation has removed. Its block may be kept for {@link #allocateMessage} until
+     * {@link #reclaimMemory}.
+     */
     void recycle(long message) {
-        if (spareCount == spareBlocks.length
+        if (journal.isOpen()) {
+            atCommit(() -> recycle(message));
+        } else if (spareCount == spareBlocks.length
                 || QueueMessageBlock.isLarge(message)
                 || QueueMessageBlock.length(message) > SPARE_BLOCK_BYTES_MAX) {
             free(message);
@@ -96,7 +110,29 @@ final class QueueMemory {
         }
     }
 
-    /** Frees a message's block, and its payload unless a reader still uses it. */
+    /** Frees the block of a message that an operation has copied. A large payload belongs to the copy. */
+    void freeReplaced(long message) {
+        if (journal.isOpen()) {
+            atCommit(() -> messages.free(message));
+        } else {
+            messages.free(message);
+        }
+    }
+
+    /** Postpones an action until the open journal is committed. A rollback drops it. */
+    void atCommit(Runnable action) {
+        journal.add(new UndoJournal.Entry() {
+            @Override
+            public void rollBack() {}
+
+            @Override
+            public void commit() {
+                action.run();
+            }
+        });
+    }
+
+    /** Frees a message's block at once, and its payload unless a reader still uses it. */
     void free(long message) {
         if (QueueMessageBlock.isLarge(message)) {
             largePayloads.disown(QueueMessageBlock.largePayload(message));
@@ -104,13 +140,28 @@ final class QueueMemory {
         messages.free(message);
     }
 
-    /** Schedules detached data to be freed once no shard image reads it. */
-    void retire(Reclaimable data) {
-        retired.add(new Retired(data, units.lastImage()));
+    /**
+     * Subtracts detached data from the used memory, and schedules it to be freed once no shard image reads it.
+     *
+     * @param byteCounter the logical bytes of the data
+     * @param pages the index through which images read the data
+     */
+    void retire(Reclaimable data, QueueByteCounter byteCounter, PagedIndex pages) {
+        long bytes = byteCounter.bytes();
+        byteCounter.close();
+        if (!journal.isOpen()) {
+            retired.add(new Retired(data, pages.retire()));
+            return;
+        }
+        journal.add(() -> byteCounter.add(bytes));
+        atCommit(() -> retired.add(new Retired(data, pages.retire())));
     }
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
+        if (journal.isOpen()) {
+            return false;
+        }
         // Defragmentation needs an owner for each block.
         while (spareCount > 0) {
             messages.free(spareBlocks[--spareCount]);

@@ -320,6 +320,15 @@ public final class QueueMessageBlock {
         RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.min(0xffff, deliveryCount(message) + 1));
     }
 
+    /** Returns bytes 20 to 27 of the header: the delivery number and count, the state, the priority and the flags. */
+    static long statusWord(long message) {
+        return RawMemory.getLong(message + DELIVERY_NUMBER_OFFSET);
+    }
+
+    static void setStatusWord(long message, long value) {
+        RawMemory.putLong(message + DELIVERY_NUMBER_OFFSET, value);
+    }
+
     /** Removes the last delivery from the count. */
     static void decrementDeliveryCount(long message) {
         RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.max(0, deliveryCount(message) - 1));

@@ -17,6 +17,9 @@ final class QueueMessageBlockFactory {
     static long create(QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now) {
         long message = memory.allocateMessage(newMessage.blockBytes(queue));
         write(memory, newMessage, queue, id, now, message);
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> memory.free(message));
+        }
         return message;
     }
 
@@ -105,6 +108,10 @@ final class QueueMessageBlockFactory {
         int bytesBeforeHistory = (int) (oldHistory - message);
         int bytesAfterHistory = QueueMessageBlock.length(message) - bytesBeforeHistory - oldHistoryBytes;
         long copy = memory.messages.allocate(bytesBeforeHistory + newHistoryBytes + bytesAfterHistory);
+        if (memory.journal.isOpen()) {
+            // The journal keeps the old block, so a message that fails repeatedly takes more and more memory.
+            memory.journal.add(() -> memory.messages.free(copy), QueueMessageBlock.length(message));
+        }
         RawMemory.copy(message, copy, bytesBeforeHistory);
         QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, /* on= */ true);
         long history = copy + bytesBeforeHistory;

@@ -108,6 +108,13 @@ final class QueueRedriveRegistry {
         return registry;
     }
 
+    QueueRedriveRegistry copy() {
+        QueueRedriveRegistry copy = new QueueRedriveRegistry();
+        copy.started = started;
+        redrives.forEach(redrive -> copy.redrives.add(new DeadLetterRedrive(redrive)));
+        return copy;
+    }
+
     /** Whether a redrive was ever started. */
     boolean wasUsed() {
         return started != 0 || !redrives.isEmpty();

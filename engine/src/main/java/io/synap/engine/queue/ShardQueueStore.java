@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.LargeValueHandle;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * open shard image (a snapshot) saves a page before it changes. All other indexes (ready lists, timers, leases, ordering
  * key chains) are derived from the messages, and are rebuilt on restore.
  *
+ * <p>The undo journal gets a {@link Queue.BeforeImage} once for each transaction, and an entry for each changed message,
+ * dead letter, deduplication id and consumer. Neither a transaction nor its rollback visits the other messages.
+ *
  * <p>Deleting or purging a queue detaches its data, which {@link #reclaimMemory} frees incrementally. An invalid
  * request is rejected through the outcome. An exception means a corrupt operation, image or state.
  */
@@ -44,6 +48,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private static final int REDRIVE_FIRST_BATCH = 1_000;
 
     private final QueueMemory memory;
+    private final UndoJournal journal;
     private final SharedQueueParts sharedParts;
     private final ReadinessListener readinessListener;
     private final ShardIncarnation incarnation;
@@ -65,11 +70,12 @@ public final class ShardQueueStore implements DataTypeStore {
 
     public ShardQueueStore(ShardResources resources) {
         memory = new QueueMemory(resources);
+        journal = resources.journal();
         sharedParts = new SharedQueueParts(memory);
         readinessListener = resources.readiness();
         incarnation = resources.incarnation();
         queues = new NameTable<>(resources.hashSeed());
-        tombstones = new DeletedQueueTombstones(memory.units);
+        tombstones = new DeletedQueueTombstones(memory.units, journal);
         schedule = new OrderedIndex(memory.nodes);
     }
 
@@ -122,7 +128,7 @@ public final class ShardQueueStore implements DataTypeStore {
             outcome.markRejected(ErrorCode.QUEUE_NOT_FOUND, 0);
             return;
         }
-        memory.units.beforeChange(queue);
+        beforeChange(queue);
         if (type == OperationType.QUEUE_DELETE) {
             delete(queue, sequence, outcome);
             return;
@@ -153,6 +159,25 @@ public final class ShardQueueStore implements DataTypeStore {
         rescheduleAndNotify(queue, outcome.applied() && mayReceiveMore);
     }
 
+    /** Saves the queue's fields to the open images and to the undo journal. */
+    private void beforeChange(Queue queue) {
+        memory.units.beforeChange(queue);
+        if (journal.isOpen() && queue.savedInTransaction != journal.serial()) {
+            saveToJournal(queue);
+        }
+    }
+
+    /** This entry precedes those of the queue's messages, so it is rolled back when the whole queue is restored. */
+    private void saveToJournal(Queue queue) {
+        queue.savedInTransaction = journal.serial();
+        Queue.BeforeImage before = queue.new BeforeImage();
+        journal.add(() -> {
+            before.restore();
+            // A waiter may have inspected the queue while the transaction was paused.
+            rescheduleAndNotify(queue, /* mayReceiveMore= */ true);
+        });
+    }
+
     @Override
     public long growth(long operation, long now) {
         Queue queue = queues.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
@@ -181,14 +206,15 @@ public final class ShardQueueStore implements DataTypeStore {
             }
             byte[] name =
                     RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
-            queue = add(name, number);
+            queue = new Queue(sharedParts, name, number);
+            add(queue);
             long nextId = tombstones.takeNextId(name);
             queue.nextId =
                     Math.max((modeAndFlags & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1, incarnation.start());
             outcome.markApplied(0);
             outcome.setNumber(1);
         } else {
-            memory.units.beforeChange(queue);
+            beforeChange(queue);
         }
         long[] settings = queue.copyOfSettings();
         while (body.hasMore()) {
@@ -206,13 +232,20 @@ public final class ShardQueueStore implements DataTypeStore {
         rescheduleAndNotify(queue, outcome.applied());
     }
 
-    private Queue add(byte[] name, int number) {
-        Queue queue = new Queue(sharedParts, name, number);
-        queues.add(queue);
-        memory.units.add(queue);
+    private void add(Queue queue) {
+        addByName(queue);
         indexByNumber(queue);
         count = queues.size();
-        return queue;
+        if (journal.isOpen()) {
+            // The later entries have emptied the queue by then.
+            journal.add(() -> remove(queue));
+        }
+    }
+
+    private void addByName(Queue queue) {
+        queues.add(queue);
+        memory.units.add(queue);
+        memory.used.add(queue.metadataBytes());
     }
 
     private void indexByNumber(Queue queue) {
@@ -236,9 +269,15 @@ public final class ShardQueueStore implements DataTypeStore {
         outcome.setNumber(queue.depth() + queue.count(QueueMessageState.DEAD));
         queue.close();
         tombstones.add(queue, sequence);
-        if (queue.scheduledDeadline != Long.MAX_VALUE) {
-            var _ = schedule.remove(queue.scheduledDeadline, queue.number);
+        remove(queue);
+    }
+
+    private void remove(Queue queue) {
+        if (journal.isOpen()) {
+            journal.add(() -> add(queue));
         }
+        schedule(queue, Long.MAX_VALUE);
+        memory.used.add(-queue.metadataBytes());
         memory.units.remove(queue);
         queues.remove(queue);
         byNumber.set(queue.number, null);
@@ -279,15 +318,15 @@ public final class ShardQueueStore implements DataTypeStore {
 
     /** Reschedules the queue and notifies waiting consumers. Must be called after each change of a queue. */
     private void rescheduleAndNotify(Queue queue, boolean mayReceiveMore) {
-        reschedule(queue);
+        schedule(queue, queue.nextDeadline());
         boolean becameReady = queue.backlog.getAndClearBecameReady();
         if ((becameReady || mayReceiveMore) && queue.hasReady()) {
             readinessListener.ready(Kind.QUEUE, queue.name());
         }
     }
 
-    private void reschedule(Queue queue) {
-        long deadline = queue.nextDeadline();
+    /** Moves the queue to this deadline in the schedule; Long.MAX_VALUE takes it out. */
+    private void schedule(Queue queue, long deadline) {
         if (deadline == queue.scheduledDeadline) {
             return;
         }
@@ -304,7 +343,7 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public void skipPossiblyLostIds() {
         for (Queue queue : queues.all()) {
-            memory.units.beforeChange(queue);
+            beforeChange(queue);
             queue.startNextIdEpoch(incarnation);
         }
     }
@@ -320,7 +359,7 @@ public final class ShardQueueStore implements DataTypeStore {
         long processed = 0;
         while (processed < limit && schedule.firstMajor() <= now) {
             Queue queue = queueByNumber((int) schedule.firstMinor());
-            memory.units.beforeChange(queue);
+            beforeChange(queue);
             long fired = QueueTimerProcessor.advance(queue, limit - processed, now);
             if (fired == 0) {
                 throw new IllegalStateException("something is due in a queue but nothing was processed");
@@ -354,8 +393,7 @@ public final class ShardQueueStore implements DataTypeStore {
             // Messages can precede their queue's metadata in a snapshot. Number 0 marks a queue whose metadata is not
             // restored yet.
             queue = new Queue(sharedParts, name, 0);
-            queues.add(queue);
-            memory.units.add(queue);
+            addByName(queue);
         }
         switch (EncodedOperation.type(item)) {
             case OperationType.QUEUE_IMAGE -> {
@@ -388,7 +426,7 @@ public final class ShardQueueStore implements DataTypeStore {
                     "two queues have the same number");
             indexByNumber(queue);
             queue.finishRestore();
-            reschedule(queue);
+            schedule(queue, queue.nextDeadline());
         }
         count = queues.size();
     }

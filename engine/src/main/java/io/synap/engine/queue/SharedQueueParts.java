@@ -29,7 +29,7 @@ final class SharedQueueParts {
 
     SharedQueueParts(QueueMemory memory) {
         this.memory = memory;
-        noConsumers = new QueueConsumerTable(memory.hashSeed);
+        noConsumers = new QueueConsumerTable(memory.hashSeed, memory.journal);
         noDedupIds = new DeduplicationIndex(memory, NO_NAME);
         noDeadLetters = new DeadLetterStore(memory, new QueueMessageImageCodec(NO_NAME, memory));
     }

@@ -3,6 +3,7 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.PagePool;
@@ -61,7 +62,7 @@ final class QueueMemoryTest {
 
     @Test
     void eachQueueTracksOnlyAFewIdleConsumersWhenThereAreManyQueues() {
-        QueueConsumerTable consumers = new QueueConsumerTable(1);
+        QueueConsumerTable consumers = new QueueConsumerTable(1, new UndoJournal());
         NativeBuffer name = new NativeBuffer(Long.BYTES);
         for (long i = 0; i < 200; i++) {
             RawMemory.putLong(name.address(), i);
