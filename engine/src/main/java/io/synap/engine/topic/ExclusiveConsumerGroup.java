@@ -2,6 +2,7 @@ package io.synap.engine.topic;
 
 import io.synap.engine.assignment.PartitionAssignor;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
@@ -66,6 +67,41 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     private long assignedMillis;
     /** The logical size of the members. */
     private long memberBytes;
+
+    /**
+     * The members and the assignment of a group before a change. Committed offsets and session deadlines have their own
+     * entries in the undo journal, because they change far more often.
+     */
+    final class BeforeImage {
+        private final List<ConsumerGroupMember> savedMembers = List.copyOf(members.values());
+        private final List<ConsumerGroupMember> cooperativeMembers =
+                savedMembers.stream().filter(member -> member.cooperative).toList();
+        private final @Nullable ConsumerGroupMember[] savedOwners = owners.clone();
+        private final @Nullable ConsumerGroupMember[] savedHolders = holders.clone();
+        private final long[] savedOffsets = committedOffsets;
+        private final long savedGeneration = generation;
+        private final boolean wasGenerationSkipPending = isGenerationSkipPending;
+        private final long savedAssignedMillis = assignedMillis;
+
+        /** The approximate size of the copied references. */
+        long bytes() {
+            return (long) Long.BYTES * (savedMembers.size() + savedOwners.length);
+        }
+
+        void restore() {
+            members.clear();
+            memberBytes = 0;
+            savedMembers.forEach(ExclusiveConsumerGroup.this::put);
+            // A member can stop cooperating, but never begins to.
+            cooperativeMembers.forEach(member -> member.cooperative = true);
+            owners = savedOwners;
+            holders = savedHolders;
+            committedOffsets = savedOffsets;
+            generation = savedGeneration;
+            isGenerationSkipPending = wasGenerationSkipPending;
+            assignedMillis = savedAssignedMillis;
+        }
+    }
 
     private ExclusiveConsumerGroup(
             byte[] name,
@@ -298,8 +334,15 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return offsets.isEmpty() ? ErrorCode.INVALID_ARGUMENT : null;
     }
 
-    void commit(List<PartitionOffset> offsets) {
-        offsets.forEach(offset -> committedOffsets[offset.partition()] = offset.offset());
+    void commit(List<PartitionOffset> offsets, UndoJournal journal) {
+        for (PartitionOffset offset : offsets) {
+            int partition = offset.partition();
+            if (journal.isOpen()) {
+                long before = committedOffsets[partition];
+                journal.add(() -> committedOffsets[partition] = before);
+            }
+            committedOffsets[partition] = offset.offset();
+        }
     }
 
     long usedBytes() {

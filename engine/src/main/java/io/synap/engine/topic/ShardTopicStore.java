@@ -5,6 +5,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
 import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
@@ -47,6 +48,7 @@ public final class ShardTopicStore implements DataTypeStore {
     /** The registry through which open snapshots copy a topic or group before it changes. */
     private final CopyOnWriteUnitRegistry units;
 
+    private final UndoJournal journal;
     private final ShardIncarnation incarnation;
 
     private final NameTable<TopicMetadata> topics;
@@ -61,6 +63,7 @@ public final class ShardTopicStore implements DataTypeStore {
 
     public ShardTopicStore(ShardResources resources) {
         units = resources.units();
+        journal = resources.journal();
         incarnation = resources.incarnation();
         topics = new NameTable<>(resources.hashSeed());
         groups = new NameTable<>(resources.hashSeed());
@@ -268,17 +271,42 @@ public final class ShardTopicStore implements DataTypeStore {
         if (grow.partitions() <= topic.partitions) {
             return ErrorCode.INVALID_ARGUMENT;
         }
-        units.beforeChange(topic);
-        topic.partitions = grow.partitions();
-        partitionCounts.put(grow.topic(), topic.partitions);
+        setPartitions(topic, grow.partitions());
         return null;
+    }
+
+    private void setPartitions(TopicMetadata topic, int partitions) {
+        units.beforeChange(topic);
+        if (journal.isOpen()) {
+            int before = topic.partitions;
+            journal.add(() -> setPartitions(topic, before));
+        }
+        topic.partitions = partitions;
+        partitionCounts.put(Bytes.of(topic.name), partitions);
+    }
+
+    /** Saves a group to the open images and to the undo journal, before its members or its assignment change. */
+    private void beforeRebalance(ExclusiveConsumerGroup group) {
+        units.beforeChange(group);
+        if (journal.isOpen()) {
+            ExclusiveConsumerGroup.BeforeImage before = group.new BeforeImage();
+            journal.add(() -> rollBack(group, before), before.bytes());
+        }
+    }
+
+    private void rollBack(ExclusiveConsumerGroup group, ExclusiveConsumerGroup.BeforeImage before) {
+        long usedBytesBefore = group.usedBytes();
+        group.members().forEach(membersByDeadline::remove);
+        before.restore();
+        membersByDeadline.addAll(group.members());
+        usedBytes.add(group.usedBytes() - usedBytesBefore);
     }
 
     private @Nullable ErrorCode growGroup(ExclusiveConsumerGroup group, int partitions, long now) {
         if (partitions <= group.partitions()) {
             return ErrorCode.INVALID_ARGUMENT;
         }
-        units.beforeChange(group);
+        beforeRebalance(group);
         group.grow(partitions);
         if (!group.members().isEmpty()) {
             group.rebalance(now, incarnation);
@@ -292,6 +320,9 @@ public final class ShardTopicStore implements DataTypeStore {
         units.add(topic);
         topicCount.add(1);
         usedBytes.add(topic.usedBytes());
+        if (journal.isOpen()) {
+            journal.add(() -> removeTopic(topic));
+        }
     }
 
     private @Nullable ErrorCode deleteTopic(long name, int length) {
@@ -299,13 +330,20 @@ public final class ShardTopicStore implements DataTypeStore {
         if (topic == null) {
             return ErrorCode.TOPIC_NOT_FOUND;
         }
+        removeTopic(topic);
+        return null;
+    }
+
+    private void removeTopic(TopicMetadata topic) {
         units.beforeChange(topic);
         units.remove(topic);
         topics.remove(topic);
         partitionCounts.remove(Bytes.of(topic.name));
         topicCount.add(-1);
         usedBytes.add(-topic.usedBytes());
-        return null;
+        if (journal.isOpen()) {
+            journal.add(() -> addTopic(topic));
+        }
     }
 
     private @Nullable ErrorCode createGroup(CreateGroup create, long name, int length, long now) {
@@ -322,6 +360,9 @@ public final class ShardTopicStore implements DataTypeStore {
         membersByDeadline.addAll(group.members());
         groupCounts.add(group, 1);
         usedBytes.add(group.usedBytes());
+        if (journal.isOpen()) {
+            journal.add(() -> removeGroup(group));
+        }
     }
 
     private @Nullable ErrorCode deleteGroup(long name, int length) {
@@ -329,13 +370,20 @@ public final class ShardTopicStore implements DataTypeStore {
         if (group == null) {
             return ErrorCode.GROUP_NOT_FOUND;
         }
+        removeGroup(group);
+        return null;
+    }
+
+    private void removeGroup(ExclusiveConsumerGroup group) {
         units.beforeChange(group);
         units.remove(group);
         group.members().forEach(membersByDeadline::remove);
         groups.remove(group);
         groupCounts.add(group, -1);
         usedBytes.add(-group.usedBytes());
-        return null;
+        if (journal.isOpen()) {
+            journal.add(() -> addGroup(group));
+        }
     }
 
     /**
@@ -347,7 +395,7 @@ public final class ShardTopicStore implements DataTypeStore {
      * member non-cooperative.
      */
     private @Nullable ErrorCode join(ExclusiveConsumerGroup group, Join join, long sequence, long now) {
-        units.beforeChange(group);
+        beforeRebalance(group);
         ConsumerGroupMember existing = group.member(join.member());
         if (existing != null && join.generation() != 0) {
             renewSession(existing, now);
@@ -382,7 +430,7 @@ public final class ShardTopicStore implements DataTypeStore {
         if (member == null) {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
-        units.beforeChange(group);
+        beforeRebalance(group);
         membersByDeadline.remove(member);
         group.remove(member);
         group.rebalance(now, incarnation);
@@ -400,8 +448,16 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     private void renewSession(ConsumerGroupMember member, long now) {
+        setDeadline(member, Math.max(member.deadline, now + member.sessionTimeoutMillis));
+    }
+
+    private void setDeadline(ConsumerGroupMember member, long deadline) {
+        if (journal.isOpen()) {
+            long before = member.deadline;
+            journal.add(() -> setDeadline(member, before));
+        }
         membersByDeadline.remove(member);
-        member.deadline = Math.max(member.deadline, now + member.sessionTimeoutMillis);
+        member.deadline = deadline;
         membersByDeadline.add(member);
     }
 
@@ -418,7 +474,7 @@ public final class ShardTopicStore implements DataTypeStore {
             return error;
         }
         units.beforeChange(group);
-        group.commit(commit.offsets());
+        group.commit(commit.offsets(), journal);
         if (member != null) {
             renewSession(member, now);
         }
@@ -430,8 +486,8 @@ public final class ShardTopicStore implements DataTypeStore {
         if (error != null) {
             return error;
         }
-        units.beforeChange(group);
-        group.commit(reset.offsets());
+        beforeRebalance(group);
+        group.commit(reset.offsets(), journal);
         // Starting another generation fences commits that are based on the old offsets.
         if (!group.members().isEmpty()) {
             group.rebalance(now, incarnation);
@@ -470,7 +526,7 @@ public final class ShardTopicStore implements DataTypeStore {
             ConsumerGroupMember member = membersByDeadline.removeFirst();
             ExclusiveConsumerGroup group = member.group;
             if (changed.add(group)) {
-                units.beforeChange(group);
+                beforeRebalance(group);
                 usedBytes.add(-group.usedBytes());
             }
             group.remove(member);
