@@ -437,18 +437,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** Whether the queue has reached its depth or byte limit. */
     boolean isFull() {
-        return isFullWith(0);
-    }
-
-    /** Whether the queue would be full with this many additional messages, ignoring their bytes. */
-    boolean isFullWith(long extraMessages) {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
-        return (depthMax > 0 && depth() + extraMessages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
+        return (depthMax > 0 && depth() >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
     }
 
     /** Whether the queue exceeds its max_depth or max_bytes. */
-    public boolean exceedsBounds() {
+    boolean exceedsBounds() {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
         return (depthMax > 0 && depth() > depthMax) || (bytesMax > 0 && bytes() > bytesMax);

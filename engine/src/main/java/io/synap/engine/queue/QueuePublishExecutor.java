@@ -2,13 +2,11 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.QueueSetting;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +37,7 @@ final class QueuePublishExecutor {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }
-        ErrorCode error = checkCapacity(queue, operation, now, null);
+        ErrorCode error = checkCapacity(queue, operation, now);
         if (error != null) {
             outcome.markRejected(error, 0);
             return;
@@ -69,7 +67,7 @@ final class QueuePublishExecutor {
      * the bytes that drop-oldest frees are subtracted.
      */
     long growth(Queue queue, long operation, long now) {
-        if (checkCapacity(queue, operation, now, null) != null) {
+        if (checkCapacity(queue, operation, now) != null) {
             return 0;
         }
         long bytes = 0;
@@ -87,7 +85,7 @@ final class QueuePublishExecutor {
                 : bytes;
     }
 
-    /** Whether the operation is flagged to bypass the queue's depth and byte limits. */
+    /** Whether the operation bypasses the queue's depth and byte limits. Only earlier versions log such a publish. */
     private static boolean mayExceedLimits(long operation) {
         return EncodedOperation.hasFlag(operation, OperationFlags.OVERSHOOTS);
     }
@@ -157,11 +155,8 @@ final class QueuePublishExecutor {
      * Returns an error if the queue has no capacity for all messages of the operation, otherwise null. A queue that
      * drops its oldest messages has capacity unless the incoming messages do not fit beside the LEASED ones. Duplicates
      * within one operation count as distinct messages.
-     *
-     * @param planned messages of a transaction that count as published; the operation's messages are added to them
      */
-    @Nullable
-    ErrorCode checkCapacity(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
+    private @Nullable ErrorCode checkCapacity(Queue queue, long operation, long now) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);
         long bytesMax = queue.setting(QueueSetting.MAX_BYTES);
         if ((depthMax == 0 && bytesMax == 0) || mayExceedLimits(operation)) {
@@ -172,7 +167,7 @@ final class QueuePublishExecutor {
         body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (findOriginalId(queue, now) == 0 && (planned == null || registerDedupId(planned, queue))) {
+            if (findOriginalId(queue, now) == 0) {
                 count++;
                 bytes += newMessage.bytes(queue);
             }
@@ -188,23 +183,9 @@ final class QueuePublishExecutor {
         // messages only if the operation asks to drop in id order.
         long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
-        if (planned != null && !dropsOldest) {
-            depth += planned.count;
-            retainedBytes += planned.bytes;
-            planned.count += count;
-            planned.bytes += bytes;
-        }
         return exceeds(depth + count, depthMax) || exceeds(retainedBytes + bytes, bytesMax)
                 ? ErrorCode.QUEUE_FULL
                 : null;
-    }
-
-    /** Records the current message's deduplication id, and returns false if a planned message already has it. */
-    private boolean registerDedupId(PlannedMessages planned, Queue queue) {
-        return newMessage.dedupIdLength == 0
-                || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
-                || planned.dedupIds.add(
-                        Arrays.hashCode(RawMemory.toArray(newMessage.dedupId, newMessage.dedupIdLength)));
     }
 
     private static boolean exceeds(long number, long limit) {

@@ -90,12 +90,6 @@ public final class ShardQueueStore implements DataTypeStore {
         return queue != null && queue.hasReady();
     }
 
-    /** Whether the queue exists and {@linkplain Queue#exceedsBounds exceeds its bounds}. */
-    public boolean exceedsBounds(byte[] name) {
-        Queue queue = queues.find(name);
-        return queue != null && queue.exceedsBounds();
-    }
-
     /** The queues whose names follow this one, in the unsigned order of names; all queues for null. */
     public Iterable<Queue> queuesAfter(byte @Nullable [] name) {
         return queues.after(name);
@@ -448,7 +442,7 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** The physical bytes of blocks. */
-    long slabBytes() {
+    public long slabBytes() {
         return memory.slabBytes();
     }
 

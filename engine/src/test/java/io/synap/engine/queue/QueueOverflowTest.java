@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
@@ -45,6 +46,27 @@ final class QueueOverflowTest {
         assertThat(refused("x"))
                 .as("nothing can be dropped beside what is leased")
                 .isEqualTo(ErrorCode.QUEUE_FULL);
+    }
+
+    @Test
+    void publishThatHasOvershotInAnEarlierVersionReplaysBeyondTheLimitAndDropsNothing() {
+        for (long overflow = 0; overflow <= 1; overflow++) {
+            store.apply(new QueueOperation.Delete(QueueEngineFixture.name()));
+            store.configure(Map.of(QueueSetting.MAX_DEPTH, 1L, QueueSetting.OVERFLOW, overflow));
+            store.publish("a");
+            QueueOperation publish = new QueueOperation.Publish(
+                    QueueEngineFixture.name(),
+                    List.of(QueueEngineFixture.message("b"), QueueEngineFixture.message("c")));
+
+            long depth = QueueEngineFixture.withEncoded(publish, operation -> {
+                EncodedOperation.allowOvershoot(operation);
+                store.engine.replay(store.shard.index(), store.shard.sequence() + 1, store.now, operation);
+                return store.queue().depth();
+            });
+
+            assertThat(depth).isEqualTo(3);
+            assertThat(store.letters()).isEmpty();
+        }
     }
 
     @Test

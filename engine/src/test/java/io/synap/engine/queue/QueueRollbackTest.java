@@ -14,6 +14,7 @@ import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -142,6 +143,44 @@ final class QueueRollbackTest {
             assertThat(store.receiveOne("d")).isEqualTo(undone);
             assertThat(undone.id()).isEqualTo(id);
         }
+    }
+
+    @Test
+    void undonePurgeReturnsTheLeasedMessagesToAnOpenImageAndLeaksNothing() throws IOException {
+        try (QueueEngineFixture store = new QueueEngineFixture();
+                QueueEngineFixture copy = new QueueEngineFixture()) {
+            store.configure(Map.of());
+            for (int i = 0; i < 5_000; i++) {
+                store.publish(new MessageBuilder("x".repeat(i % 100 == 0 ? 40_000 : 50))
+                        .key(i % 3 == 0 ? "k" + i : "")
+                        .build());
+            }
+            // The leased messages fill some pages of the index, and share another with ready ones.
+            List<QueueEngineFixture.Received> leased = store.receive("c", 1_000);
+            long digest = store.shard.digest();
+            purgeAndRollBack(store, leased);
+            List<byte[]> items = new ArrayList<>();
+            try (ShardImage image = store.engine.openImage(store.shard.index())) {
+                purgeAndRollBack(store, leased);
+                assertThat(store.shard.digest()).isEqualTo(digest);
+                store.apply(new QueueOperation.Delete(QUEUE));
+                while (image.next((address, length) -> QueueEngineFixture.append(items, address, length))) {
+                    store.tidy();
+                }
+                copy.restoreInOrder(items, image.sequence(), image.time());
+            }
+            assertThat(copy.shard.digest()).isEqualTo(digest);
+            store.tidy();
+            assertThat(store.shard.queues().slabBytes()).isZero();
+        }
+    }
+
+    private static void purgeAndRollBack(QueueEngineFixture store, List<QueueEngineFixture.Received> leased) {
+        store.shard.openJournal();
+        assertThat(store.purge(PurgeScope.READY)).isEqualTo(4_000);
+        assertThat(store.ack(leased.getFirst().receipt())).isNull();
+        assertThat(store.nack(leased.getLast().receipt(), 0, "error")).isNull();
+        store.shard.rollBack();
     }
 
     @Test
