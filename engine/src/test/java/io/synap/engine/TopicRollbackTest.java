@@ -58,7 +58,8 @@ final class TopicRollbackTest {
 
     private static long someGeneration(Shard shard, SplittableRandom random) {
         List<Bytes> names = RandomTopicOperations.groups();
-        return EngineFixture.withEncoded(new TopicOperation.DeleteGroup(names.get(random.nextInt(names.size()))), at -> {
+        Bytes name = names.get(random.nextInt(names.size()));
+        return EngineFixture.withEncoded(new TopicOperation.DeleteGroup(name), at -> {
             ExclusiveGroupState group =
                     shard.topics().group(EncodedOperation.keyAddress(at), EncodedOperation.keyLength(at));
             return group == null ? 0 : group.generation();

@@ -109,8 +109,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long savedInTransaction;
 
     /**
-     * The fields of a queue before a transaction. The backlog, the dead letters, the deduplication ids and the consumers
-     * journal their own changes, so only the references to them are saved.
+     * The fields of a queue before a transaction. The backlog, the dead letters, the deduplication ids and the
+     * consumers journal their own changes, so only the references to them are saved.
      */
     final class BeforeImage {
         private final long[] savedSettings = settings;

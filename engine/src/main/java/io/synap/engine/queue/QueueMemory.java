@@ -14,8 +14,8 @@ import java.util.ArrayDeque;
 /**
  * The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock.
  *
- * <p>While the undo journal is open, the block of a message keeps its address: it is not relocated, and it is freed only
- * at the commit.
+ * <p>While the undo journal is open, the block of a message keeps its address: it is not relocated, and it is freed
+ * only at the commit.
  */
 final class QueueMemory {
     /** Data that was detached from its queue and is freed incrementally. */

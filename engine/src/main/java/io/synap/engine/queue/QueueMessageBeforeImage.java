@@ -5,8 +5,8 @@ import io.synap.engine.family.UndoJournal;
 /**
  * The before-image of a message in a backlog. Confined to its shard's lock.
  *
- * <p>It holds the only three words of a block that change in place. Any other change copies the message, and the old block
- * stays until the commit. A packed message is unpacked before it changes, and stays unpacked after a rollback.
+ * <p>It holds the only three words of a block that change in place. Any other change copies the message, and the old
+ * block stays until the commit. A packed message is unpacked before it changes, and stays unpacked after a rollback.
  */
 record QueueMessageBeforeImage(
         QueueBacklog backlog, long message, long statusWord, long firstStateWord, long secondStateWord)

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * open shard image (a snapshot) saves a page before it changes. All other indexes (ready lists, timers, leases, ordering
  * key chains) are derived from the messages, and are rebuilt on restore.
  *
- * <p>The undo journal gets a {@link Queue.BeforeImage} once for each transaction, and an entry for each changed message,
- * dead letter, deduplication id and consumer. Neither a transaction nor its rollback visits the other messages.
+ * <p>The undo journal gets a {@link Queue.BeforeImage} once for each transaction, and an entry for each changed
+ * message, dead letter, deduplication id and consumer. A rollback does not visit the other messages.
  *
  * <p>Deleting or purging a queue detaches its data, which {@link #reclaimMemory} frees incrementally. An invalid
  * request is rejected through the outcome. An exception means a corrupt operation, image or state.
