@@ -59,7 +59,7 @@ public final class Shard implements CollectionCursor.Owner {
     private final int valueBytesMax;
     private final CopyOnWriteUnitRegistry copyOnWriteUnits = new CopyOnWriteUnitRegistry();
     private final UndoJournal journal = new UndoJournal();
-    private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits);
+    private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits, journal);
     private final ShardQueueStore queues;
     private final ShardStreamStore streams;
     private final ShardTopicStore topics;

@@ -5,16 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Two engines that get the same operations on one shard. The leader also gets transactions that roll back, while its images
@@ -22,7 +28,24 @@ import java.util.SplittableRandom;
  */
 public final class RollbackTwins implements AutoCloseable {
     /** An operation with the time at which it is applied. */
-    public record Step(Operation operation, long time) {}
+    public record Step(Bytes encoded, long time) {
+        public Step(Operation operation, long time) {
+            this(EngineFixture.withEncoded(operation, KeyDeterminismTest::encoded), time);
+        }
+
+        <T> T withAddress(LongFunction<T> use) {
+            try (Arena arena = Arena.ofConfined()) {
+                long address = arena.allocate(encoded.length()).address();
+                RawMemory.copy(encoded.toArray(), 0, address, encoded.length());
+                return use.apply(address);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "type " + withAddress(EncodedOperation::type) + " at " + time;
+        }
+    }
 
     private static final int IMAGES_MAX = 3;
 
@@ -41,6 +64,7 @@ public final class RollbackTwins implements AutoCloseable {
     private final StorageEngine follower;
     private final List<Reading> readings = new ArrayList<>();
     private final Set<Byte> undoneTypes = new HashSet<>();
+    private @Nullable HistoryFileStore leaderStore;
 
     /** @param index the shard that gets the operations */
     public RollbackTwins(SplittableRandom random, int index) {
@@ -52,6 +76,13 @@ public final class RollbackTwins implements AutoCloseable {
 
     private StorageEngine newEngine() {
         return new StorageEngine(new EngineOptions(random.nextLong(), LruLfuMode.LRU, 1 << 20));
+    }
+
+    /** Lets both engines seal events. The leader's images are restored with its store. */
+    public void useHistoryFileStores(HistoryFileStore ofLeader, HistoryFileStore ofFollower) {
+        leaderStore = ofLeader;
+        leader.useHistoryFileStore(ofLeader);
+        follower.useHistoryFileStore(ofFollower);
     }
 
     public StorageEngine leader() {
@@ -83,7 +114,7 @@ public final class RollbackTwins implements AutoCloseable {
         shard.openJournal();
         for (Step step : steps) {
             if (apply(shard, step).applied()) {
-                undoneTypes.add(EngineFixture.withEncoded(step.operation(), EncodedOperation::type));
+                undoneTypes.add(step.withAddress(EncodedOperation::type));
             }
         }
         shard.rollBack();
@@ -94,8 +125,12 @@ public final class RollbackTwins implements AutoCloseable {
 
     /** Applies the steps to both engines, which must give the same outcomes. */
     public void commit(List<Step> steps) throws IOException {
+        commit(steps, random.nextBoolean());
+    }
+
+    /** Like {@link #commit(List)}; the leader opens a journal only if {@code usesJournal} is set. */
+    public void commit(List<Step> steps, boolean usesJournal) throws IOException {
         Shard shard = leader.shard(index);
-        boolean usesJournal = random.nextBoolean();
         if (usesJournal) {
             shard.openJournal();
         }
@@ -113,10 +148,15 @@ public final class RollbackTwins implements AutoCloseable {
 
     /** Reads the open images to their end, and checks that an empty leader holds no more native memory than its follower. */
     public void finish() throws IOException {
+        finishImages();
+        assertThat(bytesAfterReset(leader)).as("native memory").isEqualTo(bytesAfterReset(follower));
+    }
+
+    /** Reads the open images to their end. */
+    public void finishImages() throws IOException {
         while (!readings.isEmpty()) {
             readSome(readings.getFirst());
         }
-        assertThat(bytesAfterReset(leader)).as("native memory").isEqualTo(bytesAfterReset(follower));
     }
 
     private long bytesAfterReset(StorageEngine engine) {
@@ -128,7 +168,7 @@ public final class RollbackTwins implements AutoCloseable {
     }
 
     private static OperationOutcome apply(Shard shard, Step step) {
-        return EngineFixture.withEncoded(step.operation(), address -> {
+        return step.withAddress(address -> {
             OperationOutcome outcome = new OperationOutcome();
             shard.apply(address, step.time(), outcome, OperationResultSink.NONE);
             return outcome;
@@ -162,11 +202,15 @@ public final class RollbackTwins implements AutoCloseable {
         if (reading.image().next((address, length) -> KeyDeterminismTest.append(reading.bytes(), address, length))) {
             return;
         }
-        reading.image().close();
         readings.remove(reading);
-        try (StorageEngine restored = newEngine()) {
+        try (var _ = reading.image();
+                StorageEngine restored = newEngine()) {
+            if (leaderStore != null) {
+                restored.useHistoryFileStore(leaderStore);
+            }
             KeyDeterminismTest.restore(restored, index, reading.bytes(), reading.image());
             assertThat(State.of(restored.shard(index))).as("a restored image").isEqualTo(reading.state());
+            restored.shard(index).reset();
         }
     }
 

@@ -84,6 +84,29 @@ public final class RedriveJob {
         this.dueMillis = now;
     }
 
+    /** Returns an independent job with the same state. */
+    public RedriveJob copy() {
+        RedriveJob copy = new RedriveJob(
+                number,
+                reason,
+                errorFilter,
+                deadLetteredFromMillis,
+                deadLetteredBeforeMillis,
+                itemsMax,
+                perSecond,
+                startedMillis);
+        copy.cursor = cursor;
+        copy.redriven = redriven;
+        copy.succeeded = succeeded;
+        copy.deadLetteredAgain = deadLetteredAgain;
+        copy.active = active;
+        copy.paused = paused;
+        copy.credit = credit;
+        copy.creditUpdatedMillis = creditUpdatedMillis;
+        copy.dueMillis = dueMillis;
+        return copy;
+    }
+
     public int number() {
         return number;
     }

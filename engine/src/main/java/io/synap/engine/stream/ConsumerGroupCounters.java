@@ -79,6 +79,18 @@ public final class ConsumerGroupCounters {
         dropped = body.getLong();
     }
 
+    void copyFrom(ConsumerGroupCounters other) {
+        delivered = other.delivered;
+        redelivered = other.redelivered;
+        acked = other.acked;
+        nacked = other.nacked;
+        rejected = other.rejected;
+        expired = other.expired;
+        deadLettered = other.deadLettered;
+        redriven = other.redriven;
+        dropped = other.dropped;
+    }
+
     long digest() {
         long digest = 0;
         for (long counter : fields()) {

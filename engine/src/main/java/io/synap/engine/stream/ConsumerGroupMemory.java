@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import java.util.function.LongConsumer;
@@ -9,15 +10,17 @@ final class ConsumerGroupMemory {
     final SlabAllocator blocks;
     final SlabAllocator failures;
     final SlabAllocator indexes;
+    final UndoJournal journal;
     private final LongConsumer usage;
 
     /**
      * @param usage receives the change of the logical size
      */
-    ConsumerGroupMemory(PagePool pool, LongConsumer usage) {
+    ConsumerGroupMemory(PagePool pool, UndoJournal journal, LongConsumer usage) {
         this.blocks = new SlabAllocator(pool);
         this.failures = new SlabAllocator(pool);
         this.indexes = new SlabAllocator(pool);
+        this.journal = journal;
         this.usage = usage;
     }
 

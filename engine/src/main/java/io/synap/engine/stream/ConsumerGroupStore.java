@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
@@ -44,6 +45,7 @@ final class ConsumerGroupStore {
 
     private final ShardStreamStore rooms;
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     private final long hashSeed;
     private final ConsumerGroupMemory memory;
     /** The groups with a pending timer, keyed by (deadline, group number). */
@@ -78,8 +80,9 @@ final class ConsumerGroupStore {
     ConsumerGroupStore(DataTypeStore.ShardResources resources, ShardStreamStore rooms, LongConsumer usedBytesListener) {
         this.rooms = rooms;
         this.units = resources.units();
+        this.journal = resources.journal();
         this.hashSeed = resources.hashSeed();
-        this.memory = new ConsumerGroupMemory(resources.pool(), usedBytesListener);
+        this.memory = new ConsumerGroupMemory(resources.pool(), journal, usedBytesListener);
         this.schedule = new OrderedIndex(memory.indexes);
         this.ackExecutor = new GroupAckExecutor(rooms, body);
         this.adminExecutor = new GroupAdminExecutor(this, rooms, body);
@@ -118,7 +121,7 @@ final class ConsumerGroupStore {
             outcome.markApplied(sequence);
             return;
         }
-        units.beforeChange(group);
+        beforeChange(group);
         long previousProtectedOffset = group.protectedOffset();
         if (dispatch(type, group, now, outcome, sink)) {
             outcome.markApplied(sequence);
@@ -159,6 +162,7 @@ final class ConsumerGroupStore {
         if (group == null) {
             return true;
         }
+        saveForRollback(group);
         GroupDeliveryThrottle throttle = group.throttle;
         if (throttle == null || throttle.period != period) {
             throttle = new GroupDeliveryThrottle(group, period);
@@ -217,21 +221,34 @@ final class ConsumerGroupStore {
         }
     }
 
-    private void reschedule(SharedConsumerGroup group) {
-        long deadline = group.nextDeadline();
-        if (deadline != group.scheduledDeadline) {
-            unschedule(group);
-            group.scheduledDeadline = deadline;
-            if (deadline != Long.MAX_VALUE) {
-                schedule.insert(deadline, group.number, 0);
-            }
+    /** Saves a group's fields for the open images and the undo journal. */
+    private void beforeChange(SharedConsumerGroup group) {
+        units.beforeChange(group);
+        saveForRollback(group);
+    }
+
+    private void saveForRollback(SharedConsumerGroup group) {
+        if (journal.isOpen() && group.journalSerial != journal.serial()) {
+            group.journalSerial = journal.serial();
+            journal.add(new GroupBeforeImage(this, group), GroupBeforeImage.BYTES);
         }
     }
 
-    private void unschedule(SharedConsumerGroup group) {
+    private void reschedule(SharedConsumerGroup group) {
+        schedule(group, group.nextDeadline());
+    }
+
+    /** Sets the group's deadline; Long.MAX_VALUE for none. */
+    void schedule(SharedConsumerGroup group, long deadline) {
+        if (deadline == group.scheduledDeadline) {
+            return;
+        }
         if (group.scheduledDeadline != Long.MAX_VALUE) {
             var _ = schedule.remove(group.scheduledDeadline, group.number);
-            group.scheduledDeadline = Long.MAX_VALUE;
+        }
+        group.scheduledDeadline = deadline;
+        if (deadline != Long.MAX_VALUE) {
+            schedule.insert(deadline, group.number, 0);
         }
     }
 
@@ -240,7 +257,7 @@ final class ConsumerGroupStore {
      * these must not match later deliveries.
      */
     void skipDeliveryNumbers(SharedConsumerGroup group, ShardIncarnation incarnation) {
-        units.beforeChange(group);
+        beforeChange(group);
         group.deliveryCounter = incarnation.skipLost(group.deliveryCounter);
     }
 
@@ -256,7 +273,7 @@ final class ConsumerGroupStore {
             if (group == null) {
                 throw new IllegalStateException("something is due in a group that does not exist");
             }
-            units.beforeChange(group);
+            beforeChange(group);
             long previousProtectedOffset = group.protectedOffset();
             RedriveJob job = group.redrive;
             if (job != null && job.dueMillis() <= group.pendingEntries.firstDeadline()) {
@@ -273,12 +290,29 @@ final class ConsumerGroupStore {
     /** Creates a group without a position. */
     SharedConsumerGroup create(StreamRoom room, byte[] name, Config config) {
         SharedConsumerGroup group = newGroup(room, name, nextNumber(), config);
+        add(group);
+        return group;
+    }
+
+    private void add(SharedConsumerGroup group) {
+        register(group);
+        RoomConsumerGroups roomGroups = getOrCreateRoomGroups(group.room);
+        roomGroups.add(group);
+        memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                roomGroups.unlink(group);
+                unregister(group);
+                freeLater(group);
+                rooms.notifyReady(group.room);
+            });
+        }
+    }
+
+    private void register(SharedConsumerGroup group) {
         groups.put(group.number, group);
         count = groups.size();
         units.add(group);
-        getOrCreateRoomGroups(room).add(group);
-        memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) name.length);
-        return group;
     }
 
     private SharedConsumerGroup newGroup(StreamRoom room, byte[] name, int number, Config config) {
@@ -336,6 +370,9 @@ final class ConsumerGroupStore {
     private void delete(SharedConsumerGroup group) {
         RoomConsumerGroups roomGroups = getOrCreateRoomGroups(group.room);
         retire(group);
+        if (journal.isOpen()) {
+            journal.add(() -> roomGroups.add(group));
+        }
         roomGroups.remove(group);
         if (group.config.retainsUnprocessed()) {
             rooms.reapplyRetention(group.room);
@@ -351,18 +388,44 @@ final class ConsumerGroupStore {
             roomGroups.all().forEach(this::retire);
             roomGroups.clear();
             room.groups = null;
+            if (journal.isOpen()) {
+                journal.add(() -> room.groups = roomGroups);
+            }
         }
     }
 
     /** Removes a group from the state; its pending events are freed in small steps. */
     private void retire(SharedConsumerGroup group) {
-        units.beforeChange(group);
-        units.remove(group);
-        unschedule(group);
-        groups.remove(group.number);
+        beforeChange(group);
+        unregister(group);
+        // A rollback leaves this number, which only makes a later group with this name skip some delivery numbers.
         deletedDeliveries.add(group.room.name(), group.name(), group.deliveryCounter);
-        count = groups.size();
         memory.addUsedBytes(-group.usedBytes());
+        if (!journal.isOpen()) {
+            freeLater(group);
+            return;
+        }
+        journal.add(new UndoJournal.Entry() {
+            @Override
+            public void rollBack() {
+                register(group);
+            }
+
+            @Override
+            public void commit() {
+                freeLater(group);
+            }
+        });
+    }
+
+    private void unregister(SharedConsumerGroup group) {
+        units.remove(group);
+        schedule(group, Long.MAX_VALUE);
+        groups.remove(group.number);
+        count = groups.size();
+    }
+
+    private void freeLater(SharedConsumerGroup group) {
         retiredGroups.add(new RetiredGroup(group, group.pendingEntries.retire()));
     }
 
@@ -417,10 +480,7 @@ final class ConsumerGroupStore {
             if (group == null) {
                 throw new IllegalStateException("image: pending events of a group that does not exist");
             }
-            groups.put(group.number, group);
-            units.add(group);
-            getOrCreateRoomGroups(group.room).add(group);
-            memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
+            add(group);
             for (GroupConsumer consumer : group.consumers()) {
                 memory.addUsedBytes(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);
             }
@@ -428,7 +488,6 @@ final class ConsumerGroupStore {
             reschedule(group);
         }
         restoring.clear();
-        count = groups.size();
     }
 
     /** Frees a slice of the removed groups, and defragments. Returns true if there is more to do. */

@@ -182,7 +182,7 @@ final class GroupClaimExecutor {
             long now,
             OperationResultSink sink) {
         group.pendingEntries.lease(entry, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
-        claimer.activeMillis = now;
+        group.markActive(claimer, now);
         changed = true;
         if (!justIds) {
             group.counters.delivered++;

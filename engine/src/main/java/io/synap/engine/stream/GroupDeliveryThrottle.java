@@ -26,6 +26,13 @@ final class GroupDeliveryThrottle {
         this.period = period;
     }
 
+    GroupDeliveryThrottle copy() {
+        GroupDeliveryThrottle copy = new GroupDeliveryThrottle(group, period);
+        copy.entriesMax = entriesMax;
+        copy.hasRefused = hasRefused;
+        return copy;
+    }
+
     /**
      * See {@link ShardStreamStore#throttleAndAdmit}.
      *

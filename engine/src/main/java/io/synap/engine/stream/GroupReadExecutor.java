@@ -87,7 +87,7 @@ final class GroupReadExecutor {
         redeliverUnowned(group, consumer, noAck, leaseEnd, now, sink);
         deliverNew(group, consumer, noAck, leaseEnd, now, sink);
         if (deliveredCount > 0) {
-            consumer.activeMillis = now;
+            group.markActive(consumer, now);
         }
         outcome.setNumber(deliveredCount);
         return deliveredCount > 0 || skippedCount > 0 || group.consumerCount() > consumersBefore;
@@ -209,7 +209,7 @@ final class GroupReadExecutor {
                 group.counters.redelivered++;
                 // A lease time of 0 selects the group's default.
                 group.pendingEntries.lease(entry, consumer, now, group.leaseEnd(now, 0), nextDeliveryCount(entry));
-                consumer.activeMillis = now;
+                group.markActive(consumer, now);
                 changed = true;
             }
             GroupEventDelivery.write(

@@ -4,14 +4,15 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import io.synap.engine.retry.DeliveryFailureHistory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 
 /**
  * A shared group's pending entries list (the PEL of Redis) and its dead letters. Entries are blocks stored by offset,
  * and indexed by consumer and by deadline. Confined to its shard's lock.
  *
- * <p>All changes of a block go through this class, which keeps the open shard image, the indexes and the counts
- * consistent.
+ * <p>All changes of a block go through this class, which keeps the open shard image, the undo journal, the indexes and
+ * the counts consistent.
  */
 final class PendingEntriesList {
     /** The consumer slot (an index into the group's consumer table) of events that no consumer holds. */
@@ -23,6 +24,8 @@ final class PendingEntriesList {
     private static final int PAGE_BYTES = PagedIndex.pageBytes(PAGE_SLOTS);
     /** The approximate size of an item in an ordered index. */
     private static final int INDEX_ITEM_BYTES = 28;
+
+    private static final byte[] NO_FAILURES = {};
 
     private final SharedConsumerGroup group;
     private final ConsumerGroupMemory memory;
@@ -111,6 +114,9 @@ final class PendingEntriesList {
         if (deadLetter != 0) {
             removeDeadLetter(deadLetter);
         }
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> discard(offset));
+        }
         long entry = memory.blocks.allocate(PendingStreamEntry.BYTES);
         PendingStreamEntry.create(
                 entry, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
@@ -181,6 +187,7 @@ final class PendingEntriesList {
 
     /** Makes a dead letter available again. */
     void redriveDeadLetter(long entry, int redriveNumber) {
+        saveForRollback(entry);
         long offset = PendingStreamEntry.offset(entry);
         removeFrom(deadLetters, offset);
         long alreadyPending = pending.get(offset);
@@ -196,6 +203,7 @@ final class PendingEntriesList {
     }
 
     void removeDeadLetter(long entry) {
+        saveForRollback(entry);
         removeFrom(deadLetters, PendingStreamEntry.offset(entry));
         free(entry);
     }
@@ -203,6 +211,7 @@ final class PendingEntriesList {
     /** Adds a failed attempt to the entry's failure history. */
     void recordFailure(long entry, long now, int consumer, int cause, long error, int errorLength) {
         pending.beforeChange(PendingStreamEntry.offset(entry));
+        saveForRollback(entry);
         long oldHistory = PendingStreamEntry.failures(entry);
         addUsedBytes(-DeliveryFailureHistory.usedBytes(oldHistory));
         long newHistory = DeliveryFailureHistory.withAttempt(
@@ -211,7 +220,7 @@ final class PendingEntriesList {
         addUsedBytes(DeliveryFailureHistory.usedBytes(newHistory));
     }
 
-    /** Restores a block from an image. */
+    /** Restores a block from an image or from the undo journal. */
     void restore(long entry) {
         long offset = PendingStreamEntry.offset(entry);
         boolean isDead = PendingStreamEntry.state(entry) == PendingStreamEntry.DEAD;
@@ -303,13 +312,8 @@ final class PendingEntriesList {
     }
 
     private void free(long entry) {
-        long failures = PendingStreamEntry.failures(entry);
-        addUsedBytes(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
-        if (failures != 0) {
-            memory.failures.free(failures);
-        }
         long offset = PendingStreamEntry.offset(entry);
-        memory.blocks.free(entry);
+        freeBlocks(entry);
         RoomConsumerGroups groups = group.room.groups;
         if (groups != null) {
             // Lets the room free a trimmed event that it kept only for this entry.
@@ -317,8 +321,56 @@ final class PendingEntriesList {
         }
     }
 
+    private void freeBlocks(long entry) {
+        long failures = PendingStreamEntry.failures(entry);
+        addUsedBytes(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
+        if (failures != 0) {
+            memory.failures.free(failures);
+        }
+        memory.blocks.free(entry);
+    }
+
+    /** Copies an entry to the open undo journal. An entry without a state is new, and the rollback of {@link #add} removes it. */
+    private void saveForRollback(long entry) {
+        if (memory.journal.isOpen() && PendingStreamEntry.state(entry) != 0) {
+            long failures = PendingStreamEntry.failures(entry);
+            byte[] block = RawMemory.toArray(entry, PendingStreamEntry.BYTES);
+            byte[] history =
+                    failures == 0 ? NO_FAILURES : RawMemory.toArray(failures, DeliveryFailureHistory.bytes(failures));
+            memory.journal.add(() -> restoreCopy(block, history), (long) block.length + history.length);
+        }
+    }
+
+    /** Replaces the entry for an event, if there is one, with the copy of an earlier entry and its failure history. */
+    private void restoreCopy(byte[] block, byte[] history) {
+        long entry = memory.blocks.allocate(block.length);
+        RawMemory.copy(block, 0, entry, block.length);
+        if (history.length > 0) {
+            long failures = memory.failures.allocate(history.length);
+            RawMemory.copy(history, 0, failures, history.length);
+            PendingStreamEntry.setFailures(entry, failures);
+        }
+        discard(PendingStreamEntry.offset(entry));
+        restore(entry);
+    }
+
+    /** Frees the pending entry or dead letter with this offset, if there is one. A retained event stays. */
+    private void discard(long offset) {
+        long entry = pending.get(offset);
+        long deadLetter = deadLetters.get(offset);
+        if (entry != 0) {
+            detach(entry);
+            removeFrom(pending, offset);
+            freeBlocks(entry);
+        } else if (deadLetter != 0) {
+            removeFrom(deadLetters, offset);
+            freeBlocks(deadLetter);
+        }
+    }
+
     /** Removes an event from the indexes of consumers and deadlines, before either changes. */
     private void detach(long entry) {
+        saveForRollback(entry);
         pending.beforeChange(PendingStreamEntry.offset(entry));
         addUsedBytes(-indexBytes(entry));
         removeFromIndexes(entry);

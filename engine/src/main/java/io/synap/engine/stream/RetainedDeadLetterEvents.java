@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;
@@ -30,6 +31,7 @@ final class RetainedDeadLetterEvents {
 
     private final StreamRoom room;
     private final StreamChunkAllocator chunkAllocator;
+    private final UndoJournal journal;
     private final LongConsumer usedBytesListener;
     /** The chunks, keyed by their base offset. */
     private final TreeMap<Long, StreamEventChunk> byOffset = new TreeMap<>();
@@ -44,6 +46,7 @@ final class RetainedDeadLetterEvents {
     RetainedDeadLetterEvents(StreamRoom room, StreamChunkAllocator chunkAllocator, LongConsumer usedBytesListener) {
         this.room = room;
         this.chunkAllocator = chunkAllocator;
+        this.journal = chunkAllocator.journal;
         this.usedBytesListener = usedBytesListener;
     }
 
@@ -107,7 +110,7 @@ final class RetainedDeadLetterEvents {
         } else {
             RawMemory.copy(StoredStreamEvent.body(eventAddress), copyAddress + headerBytes, length - headerBytes);
         }
-        chunk.commit(copyAddress);
+        chunkAllocator.addEvent(chunk, copyAddress);
         usedBytesListener.accept(chunk.bytesOf(copyAddress));
         retainFile(copyAddress);
     }
@@ -118,14 +121,23 @@ final class RetainedDeadLetterEvents {
             ShardHistoryFileTable files = room.store().historyFiles;
             files.references.retain(
                     SealedEventReference.fileId(eventAddress), SealedEventReference.contentLength(eventAddress));
-            files.candidates.markResealable(room);
-            isolatedBelow = Math.min(isolatedBelow, StoredStreamEvent.offset(eventAddress));
+            markResealableFrom(StoredStreamEvent.offset(eventAddress));
         }
+    }
+
+    private void markResealableFrom(long offset) {
+        room.store().historyFiles.candidates.markResealable(room);
+        isolatedBelow = Math.min(isolatedBelow, offset);
     }
 
     private void releaseFile(long eventAddress) {
         if (StoredStreamEvent.isSealed(eventAddress)) {
             room.store().historyFiles.references.release(SealedEventReference.fileId(eventAddress));
+            if (journal.isOpen()) {
+                // A reseal may be planned while the transaction is paused, and then does not see this event.
+                long offset = StoredStreamEvent.offset(eventAddress);
+                journal.add(() -> markResealableFrom(offset));
+            }
         }
     }
 
@@ -194,6 +206,9 @@ final class RetainedDeadLetterEvents {
         SealedHistoryFile file = ShardHistoryFileTable.find(room, offset, id);
         if (file != null) {
             chunkAllocator.units.beforeChange(file);
+            if (journal.isOpen()) {
+                journal.add(file.erasureBeforeImage());
+            }
             file.recordRemoval(files.now);
         } else {
             long neighbourOffset = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : offsetBefore(offset);
@@ -204,6 +219,10 @@ final class RetainedDeadLetterEvents {
                     byOffset.floorEntry(neighbourOffset).getValue());
             // Only dead letters still use the file. ISOLATED is a sentinel in the index field of a file reference;
             // clearing it for one of them makes another reseal due.
+            if (journal.isOpen()) {
+                int index = SealedEventReference.index(find(neighbourOffset));
+                journal.add(() -> SealedEventReference.setIndex(find(neighbourOffset), index));
+            }
             SealedEventReference.setIndex(find(neighbourOffset), 0);
             isolatedBelow = Math.min(isolatedBelow, neighbourOffset);
         }
@@ -254,6 +273,9 @@ final class RetainedDeadLetterEvents {
     private StreamEventChunk openChunk(long offset, long idMillis, int length) {
         StreamEventChunk chunk = chunkAllocator.openRetained(room, offset, idMillis, length);
         byOffset.put(offset, chunk);
+        if (journal.isOpen()) {
+            journal.add(() -> chunkAllocator.discard(byOffset.remove(offset)));
+        }
         usedBytesListener.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;
     }
@@ -271,11 +293,9 @@ final class RetainedDeadLetterEvents {
             return;
         }
         chunkAllocator.units.beforeChange(chunk);
-        int index = chunk.ceilingIndex(offset);
         usedBytesListener.accept(-chunk.bytesOf(eventAddress));
         releaseFile(eventAddress);
-        chunkAllocator.releaseEvent(chunk, eventAddress, null);
-        chunk.remove(chunkAllocator.slab(), index);
+        chunkAllocator.removeEvent(chunk, chunk.ceilingIndex(offset));
     }
 
     /** Removes all retained events. */
@@ -290,6 +310,9 @@ final class RetainedDeadLetterEvents {
             releaseFile(chunk.event(index));
         }
         chunkAllocator.drop(chunk);
+        if (journal.isOpen()) {
+            journal.add(() -> byOffset.put(chunk.baseOffset, chunk));
+        }
     }
 
     /** The chunks in order. */

@@ -116,6 +116,27 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         chunks[end++] = chunk;
     }
 
+    /** Undoes {@link #removeChunk}. */
+    void insertChunk(int index, StreamEventChunk chunk) {
+        int at = index - sealedChunks;
+        int count = end - first;
+        if (at > 0 || count == 0) {
+            addChunk(chunk);
+            System.arraycopy(chunks, first + at, chunks, first + at + 1, count - at);
+            chunks[first + at] = chunk;
+            return;
+        }
+        if (first == 0) {
+            // Leaves space at the front, because the rollback of a trim inserts many chunks there.
+            @Nullable StreamEventChunk[] grown = new StreamEventChunk[2 * count];
+            System.arraycopy(chunks, 0, grown, count, count);
+            chunks = grown;
+            first = count;
+            end = 2 * count;
+        }
+        chunks[--first] = chunk;
+    }
+
     /** Removes a chunk that is in memory. */
     void removeChunk(int index) {
         int at = index - sealedChunks;

@@ -1,6 +1,5 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -18,14 +17,12 @@ final class RoomCompactor {
     private static final int INITIAL_STEPS = 32;
 
     private final ShardStreamStore store;
-    private final CopyOnWriteUnitRegistry units;
 
     /** The rooms whose compaction is pending, by epoch, which gives all replicas the same order. */
     private final NavigableMap<Long, StreamRoom> pendingRooms = new TreeMap<>();
 
-    RoomCompactor(ShardStreamStore store, CopyOnWriteUnitRegistry units) {
+    RoomCompactor(ShardStreamStore store) {
         this.store = store;
-        this.units = units;
     }
 
     /** Starts the compaction. The caller has announced the room's change, and reschedules its deadline. */
@@ -55,7 +52,7 @@ final class RoomCompactor {
 
     /** Takes at most this many steps, each for one event, and returns their number. */
     long advance(StreamRoom room, long stepsMax) {
-        units.beforeChange(room);
+        store.beforeChange(room);
         long steps = 0;
         for (; steps < stepsMax && room.isCompactionPending; steps++) {
             step(room);
@@ -81,8 +78,12 @@ final class RoomCompactor {
             store.deleteEvent(room, offset);
         } else {
             keys.add(event);
-            room.chunk(room.chunkIndex(offset)).keyItems++;
+            StreamEventChunk chunk = room.chunk(room.chunkIndex(offset));
+            chunk.keyItems++;
             store.addUsedBytes(StreamEventChunk.INDEX_ITEM_BYTES);
+            if (store.journal.isOpen()) {
+                store.journal.add(() -> chunk.keyItems -= keys.remove(chunk.find(offset)) ? 1 : 0);
+            }
         }
     }
 }

@@ -105,6 +105,12 @@ public class RoomConsumerGroups {
         groups.add(group);
     }
 
+    /** Undoes {@link #add}. */
+    void unlink(SharedConsumerGroup group) {
+        groups.remove(group);
+    }
+
+    /** Removes a group, with the events that were retained only for it. */
     void remove(SharedConsumerGroup group) {
         groups.remove(group);
         RetainedDeadLetterEvents retained = retainedEvents;

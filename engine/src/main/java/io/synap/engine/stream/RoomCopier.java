@@ -124,6 +124,9 @@ public final class RoomCopier {
             outcome.markRejected(createsRoom ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
+        if (room != null) {
+            store.saveForRollback(room);
+        }
         long item = EncodedOperation.valueAddress(operation) + ShardImageBuffer.VERSION_BYTES;
         if (room == null) {
             room = store.createRoom(operation, sequence, 0);

@@ -84,7 +84,7 @@ final class RoomOperationExecutor {
         } else if (config.equals(room.config) && !compactsExisting) {
             return;
         }
-        units.beforeChange(room);
+        store.beforeChange(room);
         if (config.compacted() != room.config.compacted()) {
             store.setCompacted(room, config.compacted());
         }
@@ -131,11 +131,8 @@ final class RoomOperationExecutor {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        retention.unscheduleAgeTrim(room);
         store.removeRoom(room);
         chunks.freeDropped();
-        // Clients that wait for one of its groups must learn that it was removed.
-        store.notifyReady(room);
         outcome.markApplied(0);
         outcome.setNumber(1);
     }
@@ -159,7 +156,7 @@ final class RoomOperationExecutor {
         if (room == null) {
             room = create(operation, sequence, now);
         }
-        units.beforeChange(room);
+        store.beforeChange(room);
         body.wrap(
                 eventsAddress,
                 EncodedOperation.valueAddress(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
@@ -327,7 +324,7 @@ final class RoomOperationExecutor {
             RawMemory.copy(fields, event + headerBytes, fieldsLength);
         }
         long usedBytesBefore = chunk.usedBytes();
-        chunk.commit(event);
+        chunks.addEvent(chunk, event);
         if ((flags & StoredStreamEvent.CAUSAL) != 0) {
             chunk.correlationItems += correlationIndex.add(chunk, event);
         }
@@ -453,7 +450,7 @@ final class RoomOperationExecutor {
             outcome.markRejected(error, room.epoch);
             return;
         }
-        units.beforeChange(room);
+        store.beforeChange(room);
         room.lastIdMillis = idMillis;
         room.lastIdNumber = idNumber;
         room.entriesAdded = entriesAdded >= 0 ? entriesAdded : room.entriesAdded;

@@ -44,7 +44,7 @@ final class RoomRetentionEnforcer {
     RoomRetentionEnforcer(ShardStreamStore store, StreamChunkAllocator chunks, SlabAllocator nodes) {
         this.store = store;
         this.chunks = chunks;
-        this.compactor = new RoomCompactor(store, chunks.units);
+        this.compactor = new RoomCompactor(store);
         this.deadlines = new OrderedIndex(nodes);
     }
 
@@ -239,7 +239,7 @@ final class RoomRetentionEnforcer {
 
     /** Records that the events up to this offset were trimmed. */
     private void markTrimmed(StreamRoom room, long last) {
-        chunks.units.beforeChange(room);
+        store.beforeChange(room);
         room.trimmedTo = last + 1;
     }
 
@@ -269,20 +269,21 @@ final class RoomRetentionEnforcer {
 
     /** Updates the room's deadline; must be called after each change of its oldest event or its settings. */
     void rescheduleAgeTrim(StreamRoom room) {
-        long deadline = deadlineOf(room);
-        if (deadline != room.retentionDeadline) {
-            unscheduleAgeTrim(room);
-            room.retentionDeadline = deadline;
-            if (deadline != Long.MAX_VALUE) {
-                deadlines.insert(deadline, room.epoch, room.number);
-            }
-        }
+        scheduleAgeTrim(room, deadlineOf(room));
     }
 
-    void unscheduleAgeTrim(StreamRoom room) {
+    /** Sets the room's deadline; Long.MAX_VALUE for none. */
+    void scheduleAgeTrim(StreamRoom room, long deadline) {
+        if (deadline == room.retentionDeadline) {
+            return;
+        }
+        store.saveForRollback(room);
         if (room.retentionDeadline != Long.MAX_VALUE) {
             var _ = deadlines.remove(room.retentionDeadline, room.epoch);
-            room.retentionDeadline = Long.MAX_VALUE;
+        }
+        room.retentionDeadline = deadline;
+        if (deadline != Long.MAX_VALUE) {
+            deadlines.insert(deadline, room.epoch, room.number);
         }
     }
 

@@ -142,6 +142,9 @@ final class RoomSealExecutor {
 
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
     void execute(long operation, OperationOutcome outcome) {
+        if (store.journal.isOpen()) {
+            throw new IllegalStateException("a seal, reseal or merge cannot be rolled back");
+        }
         StreamRoom room = store.find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
         // A different epoch means that the room was recreated after the operation was planned.
         if (room == null || room.epoch != body.wrap(operation).getLong()) {

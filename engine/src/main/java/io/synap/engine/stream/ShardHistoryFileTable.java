@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.tiering.HistoryFileReferences;
@@ -50,6 +51,7 @@ final class ShardHistoryFileTable {
     private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     /** Removed files whose outlines an open shard image has yet to read. */
     private final ArrayDeque<SealedHistoryFile> retiredFiles = new ArrayDeque<>();
 
@@ -63,7 +65,8 @@ final class ShardHistoryFileTable {
         this.store = store;
         this.chunks = chunks;
         this.units = chunks.units;
-        this.references = new HistoryFileReferences(units);
+        this.journal = chunks.journal;
+        this.references = new HistoryFileReferences(units, journal);
         this.fieldReader = new SealedFieldReader(references, chunks.largeValues);
         this.decodedChunks = new DecodedChunkCache(pool);
     }
@@ -90,9 +93,13 @@ final class ShardHistoryFileTable {
         RoomHistoryFiles files = room.historyFiles == null ? new RoomHistoryFiles() : room.historyFiles;
         room.historyFiles = files;
         files.add(file);
-        onAdded(room, file);
-        if (file.bytes() < ShardHistory.FILE_BYTES_MIN) {
-            merges.add(room, file);
+        retain(file);
+        index(room, file);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                unlink(room, files, file);
+                retire(file);
+            });
         }
     }
 
@@ -102,40 +109,81 @@ final class ShardHistoryFileTable {
         List<SealedHistoryFile> sources =
                 IntStream.range(index, index + count).mapToObj(files::get).toList();
         files.replace(index, count, merged);
-        sources.forEach(source -> onRemoved(room, source));
-        onAdded(room, merged);
+        for (SealedHistoryFile source : sources) {
+            unindex(room, source);
+            release(room, source);
+            retire(source);
+        }
+        retain(merged);
+        index(room, merged);
         merges.add(room, merged);
     }
 
-    private void onAdded(StreamRoom room, SealedHistoryFile file) {
+    private void retain(SealedHistoryFile file) {
         references.retain(file.id(), file.contentLength());
         units.add(file);
+    }
+
+    /** Adds a file of a room to the totals and the indexes, and to the candidates for a reseal or a merge. */
+    private void index(StreamRoom room, SealedHistoryFile file) {
         causes.add(room, file);
         updateCounters(room, file, 1);
         if (file.erasurePendingSince() != SealedHistoryFile.NEVER) {
             candidates.markResealable(room);
         }
+        if (file.bytes() < ShardHistory.FILE_BYTES_MIN) {
+            merges.add(room, file);
+        }
+    }
+
+    private void unindex(StreamRoom room, SealedHistoryFile file) {
+        causes.remove(file);
+        updateCounters(room, file, -1);
     }
 
     /** Removes a room's first history file with its events, or any file without events. */
     void remove(StreamRoom room, SealedHistoryFile file) {
         RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
+        unlink(room, files, file);
+        release(room, file);
+        if (!journal.isOpen()) {
+            retire(file);
+            return;
+        }
+        journal.add(new UndoJournal.Entry() {
+            @Override
+            public void rollBack() {
+                room.historyFiles = files;
+                files.reinsert(file);
+                index(room, file);
+            }
+
+            @Override
+            public void commit() {
+                retire(file);
+            }
+        });
+    }
+
+    private void unlink(StreamRoom room, RoomHistoryFiles files, SealedHistoryFile file) {
         files.remove(file);
         if (files.size() == 0) {
             room.historyFiles = null;
             merges.remove(room);
         }
-        onRemoved(room, file);
+        unindex(room, file);
     }
 
-    private void onRemoved(StreamRoom room, SealedHistoryFile file) {
-        causes.remove(file);
-        updateCounters(room, file, -1);
+    private void release(StreamRoom room, SealedHistoryFile file) {
         references.release(file.id());
         // The file is still referenced, for example by dead letters, so the removed events may need erasing.
         if (references.has(file.id())) {
             candidates.markResealable(room);
         }
+    }
+
+    /** Frees the outline of a removed file, after the open images have read it. */
+    private void retire(SealedHistoryFile file) {
         units.detach(file);
         if (units.isNeeded(file)) {
             retiredFiles.add(file);
@@ -169,25 +217,43 @@ final class ShardHistoryFileTable {
     void removeEvents(StreamEventChunk chunk, int index, int count) {
         StreamRoom room = chunk.room;
         SealedHistoryFile file = Objects.requireNonNull(chunk.historyFile);
-        RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
         units.beforeChange(file);
         int chunkIndex = file.chunkOf(chunk.baseOffset);
         long bytesBefore = file.bytes();
         for (int i = 0; i < count; i++) {
             long event = chunk.event(index);
-            file.remove(chunkIndex, SealedEventReference.index(event), StoredStreamEvent.bytes(event), now);
+            int eventIndex = SealedEventReference.index(event);
+            long eventBytes = StoredStreamEvent.bytes(event);
+            if (journal.isOpen()) {
+                journal.add(file.removalBeforeImage(chunkIndex, eventIndex, eventBytes));
+            }
+            file.remove(chunkIndex, eventIndex, eventBytes, now);
             decodedChunks.remove(chunk, index);
         }
-        files.onEventsRemoved(count, bytesBefore - file.bytes());
-        countEvents(room, -count, file.bytes() - bytesBefore);
-        if (chunk.count() == 0) {
-            files.onChunkRemoved(file);
-            room.sealedChunks--;
+        long removedBytes = bytesBefore - file.bytes();
+        int removedChunks = chunk.count() == 0 ? 1 : 0;
+        onFileChanged(room, file, -count, -removedBytes, -removedChunks);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                onFileChanged(room, file, count, removedBytes, removedChunks);
+                decodedChunks.clear();
+            });
         }
         if (file.count() == 0) {
             remove(room, file);
         } else {
             candidates.markResealable(room);
+        }
+    }
+
+    /** Adds the changes of a file's events, bytes and chunks to the totals. */
+    private void onFileChanged(StreamRoom room, SealedHistoryFile file, int count, long eventBytes, int chunkCount) {
+        RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
+        files.onEventsChanged(count, eventBytes);
+        countEvents(room, count, eventBytes);
+        if (chunkCount != 0) {
+            files.onChunksChanged(file, chunkCount);
+            room.sealedChunks += chunkCount;
         }
     }
 

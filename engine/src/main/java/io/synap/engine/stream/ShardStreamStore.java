@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.ShardIncarnation;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.KeyHash;
@@ -21,6 +22,7 @@ import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -45,10 +47,21 @@ import org.jspecify.annotations.Nullable;
  * <p>The state consists of the rooms, their chunks, the outlines of sealed events, and the groups. The correlation,
  * compaction and deadline indexes are derived, and are rebuilt on restore. Removed data stops counting as used memory
  * at once, but is freed incrementally, after open shard images (snapshots) have read it.
+ *
+ * <p>While the {@link UndoJournal} is open, a room and a group save their fields once, and each added or removed event,
+ * chunk, file and pending entry adds an entry. No chunk is compacted or freed, and no file is released, before the commit.
+ * The logical size is saved once, so the entries need not restore it.
  */
 public final class ShardStreamStore implements DataTypeStore {
+    private static final byte[] NO_NAME = {};
+
     private final ReadinessListener readinessListener;
     final ShardIncarnation incarnation;
+    final UndoJournal journal;
+
+    /** The serial number of the last transaction that has saved {@link #usedBytes}. */
+    private long journalSerial;
+
     private final long hashSeed;
     private final ShardRoomIndex roomIndex;
     /** The database in which rooms are found and listed. */
@@ -60,7 +73,7 @@ public final class ShardStreamStore implements DataTypeStore {
     private final EventCorrelationIndex correlationIndex;
     final LargeValueAllocator largeValues;
     private final StreamChunkAllocator chunks;
-    private final RoomRetentionEnforcer retention;
+    final RoomRetentionEnforcer retention;
     private final RoomOperationExecutor roomExecutor;
     private final ConsumerGroupStore groups;
     private final RoomImageLoader imageLoader;
@@ -86,12 +99,13 @@ public final class ShardStreamStore implements DataTypeStore {
     public ShardStreamStore(ShardResources resources, LongSupplier time) {
         this.readinessListener = resources.readiness();
         this.incarnation = resources.incarnation();
+        this.journal = resources.journal();
         this.hashSeed = resources.hashSeed();
         this.roomIndex = new ShardRoomIndex(hashSeed, resources.units());
         this.nodes = new SlabAllocator(resources.pool());
         HandleTable<StreamEventChunk> chunkNumbers = new HandleTable<>();
         this.correlationIndex = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
-        this.chunks = new StreamChunkAllocator(resources.pool(), resources.units(), chunkNumbers, correlationIndex);
+        this.chunks = new StreamChunkAllocator(resources, chunkNumbers, correlationIndex);
         this.largeValues = chunks.largeValues;
         this.historyFiles = new ShardHistoryFileTable(this, chunks, resources.pool());
         this.sealExecutor = new RoomSealExecutor(this, chunks, historyFiles);
@@ -208,7 +222,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        historyFiles.now = now;
+        beginOperation(now);
         switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> roomExecutor.configure(operation, sequence, now, outcome);
             case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> roomExecutor.deleteRoom(operation, outcome);
@@ -226,6 +240,29 @@ public final class ShardStreamStore implements DataTypeStore {
         }
     }
 
+    private void beginOperation(long now) {
+        historyFiles.now = now;
+        if (journal.isOpen() && journalSerial != journal.serial()) {
+            journalSerial = journal.serial();
+            long usedBytesBefore = usedBytes.getPlain();
+            journal.add(() -> usedBytes.setOpaque(usedBytesBefore));
+        }
+    }
+
+    /** Saves a room for the open images and the undo journal. It must precede each change of the room or its events. */
+    void beforeChange(StreamRoom room) {
+        chunks.units.beforeChange(room);
+        saveForRollback(room);
+    }
+
+    /** Like {@link #beforeChange}, for a change of fields that images do not contain. */
+    void saveForRollback(StreamRoom room) {
+        if (journal.isOpen() && room.journalSerial != journal.serial()) {
+            room.journalSerial = journal.serial();
+            journal.add(new RoomBeforeImage(room), RoomBeforeImage.BYTES);
+        }
+    }
+
     /** Sets or clears a room's TTL. */
     private void setOrClearTtl(long operation, OperationOutcome outcome) {
         StreamRoom room = find(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
@@ -233,7 +270,7 @@ public final class ShardStreamStore implements DataTypeStore {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        units().beforeChange(room);
+        beforeChange(room);
         roomIndex.expireAt(room, EncodedOperation.deadline(operation));
         outcome.markApplied(room.epoch);
         outcome.setNumber(1);
@@ -250,11 +287,20 @@ public final class ShardStreamStore implements DataTypeStore {
             outcome.markRejected(room == null ? ErrorCode.ROOM_NOT_FOUND : ErrorCode.ROOM_EXISTS, 0);
             return;
         }
+        move(room, selectedDatabase, name);
+        outcome.markApplied(room.epoch);
+    }
+
+    private void move(StreamRoom room, int database, byte[] name) {
+        if (journal.isOpen()) {
+            int oldDatabase = room.database();
+            byte[] oldName = room.name();
+            journal.add(() -> move(room, oldDatabase, oldName));
+        }
         notifyReady(room);
         addUsedBytes(name.length - room.name().length);
-        roomIndex.move(room, selectedDatabase, name);
+        roomIndex.move(room, database, name);
         notifyReady(room);
-        outcome.markApplied(room.epoch);
     }
 
     /** Executes the part of {@link OperationType#SWAP_DATABASES} for rooms. */
@@ -263,7 +309,12 @@ public final class ShardStreamStore implements DataTypeStore {
         for (body.wrap(operation); body.hasMore(); ) {
             excludedNames.add(Bytes.of(RawMemory.toArray(body.nextShortBytesAddress(), body.lastBytesLength())));
         }
-        roomIndex.swap(EncodedOperation.database(operation), (int) EncodedOperation.argument(operation), excludedNames);
+        int first = EncodedOperation.database(operation);
+        int second = (int) EncodedOperation.argument(operation);
+        roomIndex.swap(first, second, excludedNames);
+        if (journal.isOpen()) {
+            journal.add(() -> roomIndex.swap(first, second, excludedNames));
+        }
     }
 
     @Override
@@ -307,7 +358,7 @@ public final class ShardStreamStore implements DataTypeStore {
     @Override
     public void skipPossiblyLostIds() {
         for (StreamRoom room : roomIndex.all()) {
-            chunks.units.beforeChange(room);
+            beforeChange(room);
             room.skipPending = true;
             RoomConsumerGroups roomGroups = room.groups;
             if (roomGroups != null) {
@@ -323,14 +374,14 @@ public final class ShardStreamStore implements DataTypeStore {
 
     @Override
     public long fireDueTimers(long limit, long sequence, long now) {
-        historyFiles.now = now;
+        beginOperation(now);
         long processed = retention.trimExpiredEvents(limit, now);
         return processed + groups.fireDueTimers(limit - processed, now);
     }
 
     /** Takes at most this many steps of pending compactions, and returns how many. Only the shard calls it. */
     public long advanceCompactions(long stepsMax, long now) {
-        historyFiles.now = now;
+        beginOperation(now);
         return retention.advanceCompactions(stepsMax);
     }
 
@@ -367,17 +418,25 @@ public final class ShardStreamStore implements DataTypeStore {
     StreamRoom addRoom(int database, byte[] name) {
         int number = roomIndex.numbers.allocate();
         StreamRoom room = new StreamRoom(this, roomIndex.getOrCreate(database), name, number);
-        roomIndex.numbers.put(number, room);
+        register(room);
+        if (journal.isOpen()) {
+            journal.add(() -> removeRoom(room));
+        }
+        return room;
+    }
+
+    private void register(StreamRoom room) {
+        roomIndex.numbers.put(room.number, room);
         roomIndex.add(room);
         chunks.units.add(room);
         roomCount.setOpaque(roomCount.getPlain() + 1);
-        addUsedBytes(StreamRoom.OVERHEAD_BYTES + name.length);
-        return room;
+        addUsedBytes(StreamRoom.OVERHEAD_BYTES + room.name().length);
     }
 
     /** Removes a room with its events. */
     void removeRoom(StreamRoom room) {
-        chunks.units.beforeChange(room);
+        beforeChange(room);
+        retention.scheduleAgeTrim(room, Long.MAX_VALUE);
         chunks.units.remove(room);
         groups.onRoomRemoved(room);
         roomIndex.remove(room);
@@ -392,6 +451,19 @@ public final class ShardStreamStore implements DataTypeStore {
         roomIndex.numbers.remove(room.number);
         roomCount.setOpaque(roomCount.getPlain() - 1);
         addUsedBytes(-StreamRoom.OVERHEAD_BYTES - room.name().length);
+        // Clients that wait for one of its groups must learn that it was removed.
+        notifyReady(room);
+        if (journal.isOpen()) {
+            journal.add(() -> reinstate(room));
+        }
+    }
+
+    /** Undoes the removal of a room. Free numbers are reused in reverse order, so the room gets its own number again. */
+    private void reinstate(StreamRoom room) {
+        if (roomIndex.numbers.allocate() != room.number) {
+            throw new IllegalStateException("the number of a restored room is in use");
+        }
+        register(room);
     }
 
     StreamEventChunk openChunk(StreamRoom room, long offset, long idMillis, int length) {
@@ -407,6 +479,9 @@ public final class ShardStreamStore implements DataTypeStore {
             return;
         }
         room.removeChunk(chunkIndex);
+        if (journal.isOpen()) {
+            journal.add(() -> room.insertChunk(chunkIndex, chunk));
+        }
         room.length -= chunk.count();
         room.bytes -= chunk.bytes;
         addUsedBytes(-chunk.usedBytes());
@@ -428,7 +503,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Removes one event, and updates the room's highest deleted id (max-deleted-entry-id in Redis). */
     void deleteEvent(StreamRoom room, long offset) {
-        chunks.units.beforeChange(room);
+        beforeChange(room);
         long event = room.event(offset);
         long idMillis = StoredStreamEvent.idMillis(event);
         long idNumber = StoredStreamEvent.idNumber(event);
@@ -453,11 +528,9 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     private void removeEvent(StreamRoom room, StreamEventChunk chunk, int index) {
-        long event = chunk.event(index);
-        long bytes = StoredStreamEvent.bytes(event);
+        long bytes = StoredStreamEvent.bytes(chunk.event(index));
         long usedBytesBefore = chunk.usedBytes();
-        chunks.releaseEvent(chunk, event, room.compactionIndex);
-        chunk.remove(chunks.slab(), index);
+        chunks.removeEvent(chunk, index);
         room.length--;
         room.bytes -= bytes;
         addUsedBytes(chunk.usedBytes() - usedBytesBefore);
@@ -473,8 +546,12 @@ public final class ShardStreamStore implements DataTypeStore {
     /** Switches compaction on for future events, or off. */
     void setCompacted(StreamRoom room, boolean isEnabled) {
         CompactionKeyIndex oldIndex = room.compactionIndex;
-        if (oldIndex != null) {
+        if (journal.isOpen()) {
+            journal.add(new ReplacedKeyIndex(room), oldIndex == null ? 0 : (long) Integer.BYTES * room.chunkCount());
+        } else if (oldIndex != null) {
             retiredKeyIndexes.add(oldIndex);
+        }
+        if (oldIndex != null) {
             for (int chunkIndex = room.sealedChunks; chunkIndex < room.chunkCount(); chunkIndex++) {
                 StreamEventChunk chunk = room.chunk(chunkIndex);
                 addUsedBytes(-chunk.usedBytes());
@@ -491,9 +568,16 @@ public final class ShardStreamStore implements DataTypeStore {
         return new CompactionKeyIndex(nodes, hashSeed);
     }
 
-    /** Wakes the clients that wait for this room. */
+    /**
+     * Wakes the clients that wait for this room. A notification names no database, so all waiting clients of the shard are
+     * woken if a timer, a move or a rollback has changed a room outside the selected database.
+     */
     void notifyReady(StreamRoom room) {
-        readinessListener.ready(Kind.ROOM, room.name());
+        if (room.database() == selectedDatabase) {
+            readinessListener.ready(Kind.ROOM, room.name());
+        } else {
+            readinessListener.ready(Kind.DATABASES, NO_NAME);
+        }
     }
 
     void addUsedBytes(long bytes) {
@@ -551,5 +635,34 @@ public final class ShardStreamStore implements DataTypeStore {
     /** The physical bytes of blocks and nodes. */
     long slabBytes() {
         return chunks.slabBytes() + nodes.pageBytes() + groups.slabBytes();
+    }
+
+    /** The compaction index of a room before a transaction replaced it, with its number of items for each chunk. */
+    private final class ReplacedKeyIndex implements UndoJournal.Entry {
+        private final StreamRoom room;
+        private final @Nullable CompactionKeyIndex keys;
+        private final int[] keyItems;
+
+        ReplacedKeyIndex(StreamRoom room) {
+            this.room = room;
+            this.keys = room.compactionIndex;
+            this.keyItems = new int[keys == null ? 0 : room.chunkCount() - room.sealedChunks];
+            Arrays.setAll(keyItems, index -> room.chunk(room.sealedChunks + index).keyItems);
+        }
+
+        @Override
+        public void rollBack() {
+            room.compactionIndex = keys;
+            for (int index = 0; index < keyItems.length; index++) {
+                room.chunk(room.sealedChunks + index).keyItems = keyItems[index];
+            }
+        }
+
+        @Override
+        public void commit() {
+            if (keys != null) {
+                retiredKeyIndexes.add(keys);
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
@@ -40,6 +41,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     final int number;
 
     private final byte[] name;
+    private final UndoJournal journal;
     final PendingEntriesList pendingEntries;
     final ConsumerGroupCounters counters = new ConsumerGroupCounters();
 
@@ -77,6 +79,9 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     /** The deadline in the shard's schedule; Long.MAX_VALUE if the group is not in it. */
     long scheduledDeadline = Long.MAX_VALUE;
 
+    /** The serial number of the last transaction that has a {@link GroupBeforeImage} of this group. */
+    long journalSerial;
+
     SharedConsumerGroup(
             StreamRoom room,
             byte[] name,
@@ -89,6 +94,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         this.name = name;
         this.number = number;
         this.config = config;
+        this.journal = memory.journal;
         this.pendingEntries = new PendingEntriesList(this, memory, units);
         this.consumers = new NameTable<>(hashSeed);
         this.consumersBySlot.add(null);
@@ -282,10 +288,14 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         if (!config.retainsUnprocessed()) {
             return Long.MAX_VALUE;
         }
+        long hintBefore = retainedBelow;
         long oldest = pendingEntries.pending.ceiling(retainedBelow);
         while (oldest >= 0 && retainedEvent(oldest) != 0) {
             retainedBelow = oldest + 1;
             oldest = pendingEntries.pending.ceiling(retainedBelow);
+        }
+        if (retainedBelow != hintBefore && journal.isOpen()) {
+            journal.add(() -> retainedBelow = hintBefore);
         }
         return oldest < 0 ? cursor : Math.min(oldest, cursor);
     }
@@ -343,12 +353,30 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         }
         consumer.slot = slot;
         consumers.add(consumer);
+        if (journal.isOpen()) {
+            journal.add(() -> removeConsumer(consumer));
+        }
+    }
+
+    /** Records the time of a delivery to a consumer. */
+    void markActive(GroupConsumer consumer, long now) {
+        long activeBefore = consumer.activeMillis;
+        if (journal.isOpen() && activeBefore != now) {
+            journal.add(() -> consumer.activeMillis = activeBefore);
+        }
+        consumer.activeMillis = now;
     }
 
     /** Removes a consumer without pending events. */
     void removeConsumer(GroupConsumer consumer) {
         consumersBySlot.set(consumer.slot, null);
         consumers.remove(consumer);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                consumersBySlot.set(consumer.slot, consumer);
+                consumers.add(consumer);
+            });
+        }
     }
 
     @Override

@@ -1,9 +1,10 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.family.DataTypeStore.ShardResources;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     final LargeValueAllocator largeValues;
     final CopyOnWriteUnitRegistry units;
+    final UndoJournal journal;
     private final HandleTable<StreamEventChunk> chunksByNumber;
     private final ArrayDeque<StreamEventChunk> droppedChunks = new ArrayDeque<>();
     /** The number of events already released in the first dropped chunk. */
@@ -40,15 +42,15 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     private SlabAllocator slab;
 
     StreamChunkAllocator(
-            PagePool pool,
-            CopyOnWriteUnitRegistry units,
+            ShardResources resources,
             HandleTable<StreamEventChunk> chunksByNumber,
             EventCorrelationIndex correlationIndex) {
-        this.units = units;
+        this.units = resources.units();
+        this.journal = resources.journal();
         this.chunksByNumber = chunksByNumber;
         this.correlationIndex = correlationIndex;
-        this.largeValues = new LargeValueAllocator(pool);
-        this.slab = new SlabAllocator(pool);
+        this.largeValues = new LargeValueAllocator(resources.pool());
+        this.slab = new SlabAllocator(resources.pool());
     }
 
     SlabAllocator slab() {
@@ -60,6 +62,12 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
         StreamEventChunk chunk = registerAndAllocate(
                 new StreamEventChunk(room, offset, /* holdsRetainedDeadLetters= */ false), millis, length);
         room.addChunk(chunk);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                room.removeChunk(room.chunkCount() - 1);
+                discard(chunk);
+            });
+        }
         return chunk;
     }
 
@@ -85,16 +93,63 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
         return chunk;
     }
 
-    /** Schedules a chunk that was removed from its room to be freed. */
-    void drop(StreamEventChunk chunk) {
-        units.detach(chunk);
-        chunk.dropped = true;
-        droppedChunks.add(chunk);
+    /** Adds an event from {@link StreamEventChunk#reserve} to its chunk. The caller then adds it to the indexes. */
+    void addEvent(StreamEventChunk chunk, long event) {
+        chunk.commit(event);
+        if (journal.isOpen()) {
+            journal.add(() -> {
+                releaseEvent(chunk, chunk.lastEvent(), chunk.room.compactionIndex);
+                chunk.removeAppended();
+            });
+        }
     }
 
-    /** Frees a few chunks; called with each change. */
+    /** Removes an event from the indexes, and from a chunk that has other events. Such an event is never large. */
+    void removeEvent(StreamEventChunk chunk, int index) {
+        long event = chunk.event(index);
+        CompactionKeyIndex keys = chunk.room.compactionIndex;
+        int keyItemsBefore = chunk.keyItems;
+        releaseEvent(chunk, event, keys);
+        if (journal.isOpen()) {
+            journal.add(new RemovedEvent(
+                    chunk, index, (int) (event - chunk.block), chunk.keyItems < keyItemsBefore ? keys : null));
+            chunk.unlink(index);
+        } else {
+            chunk.remove(slab, index);
+        }
+    }
+
+    /**
+     * Frees a chunk whose creation is rolled back. No image contains it. Its index items are removed at once, because later
+     * events reuse their offsets and append positions.
+     */
+    void discard(StreamEventChunk chunk) {
+        for (int index = 0; index < chunk.count(); index++) {
+            releaseEvent(chunk, chunk.event(index), chunk.room.compactionIndex);
+        }
+        free(chunk);
+    }
+
+    private void free(StreamEventChunk chunk) {
+        slab.free(chunk.block);
+        units.remove(chunk);
+        chunksByNumber.remove(chunk.number);
+    }
+
+    /** Schedules a chunk that was removed from its room to be freed. */
+    void drop(StreamEventChunk chunk) {
+        chunk.dropped = true;
+        if (journal.isOpen()) {
+            journal.add(new DroppedChunk(chunk));
+        } else {
+            units.detach(chunk);
+            droppedChunks.add(chunk);
+        }
+    }
+
+    /** Frees a few chunks; called with each change. A transaction does that at its commit. */
     void freeDropped() {
-        if (!droppedChunks.isEmpty()) {
+        if (!droppedChunks.isEmpty() && !journal.isOpen()) {
             var _ = freeDroppedWithinBudget(STEPS_PER_CHANGE);
         }
     }
@@ -122,9 +177,7 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
             if (!chunk.hasExternalReferences || releasedEvents == chunk.count()) {
                 droppedChunks.remove();
                 releasedEvents = 0;
-                slab.free(chunk.block);
-                units.remove(chunk);
-                chunksByNumber.remove(chunk.number);
+                free(chunk);
                 remainingSteps -= STEPS_PER_CHUNK;
             }
         }
@@ -188,5 +241,61 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     /** The physical bytes, without complete pages of large values. */
     long slabBytes() {
         return slab.pageBytes() + largeValues.slabBytes();
+    }
+
+    /** An event that a transaction has removed. Its bytes stay in the block until the commit. */
+    private final class RemovedEvent implements UndoJournal.Entry {
+        private final StreamEventChunk chunk;
+        private final int index;
+        private final int position;
+
+        /** The compaction index that contained the event; null if none did. */
+        private final @Nullable CompactionKeyIndex keys;
+
+        RemovedEvent(StreamEventChunk chunk, int index, int position, @Nullable CompactionKeyIndex keys) {
+            this.chunk = chunk;
+            this.index = index;
+            this.position = position;
+            this.keys = keys;
+        }
+
+        @Override
+        public void rollBack() {
+            long event = chunk.relink(slab, index, position);
+            if (StoredStreamEvent.hasAnyFlag(event, StoredStreamEvent.CAUSAL)) {
+                chunk.correlationItems += correlationIndex.add(chunk, event);
+            }
+            if (keys != null) {
+                keys.add(event);
+                chunk.keyItems++;
+            }
+        }
+
+        @Override
+        public void commit() {
+            if (!chunk.dropped) {
+                chunk.compactIfSparse(slab);
+            }
+        }
+    }
+
+    /** A chunk that a transaction has dropped. It keeps its block and its index items until the commit. */
+    private final class DroppedChunk implements UndoJournal.Entry {
+        private final StreamEventChunk chunk;
+
+        DroppedChunk(StreamEventChunk chunk) {
+            this.chunk = chunk;
+        }
+
+        @Override
+        public void rollBack() {
+            chunk.dropped = false;
+        }
+
+        @Override
+        public void commit() {
+            drop(chunk);
+            freeDropped();
+        }
     }
 }

@@ -262,6 +262,18 @@ final class StreamEventChunk extends CopyOnWriteUnit {
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
     }
 
+    /** Undoes the last {@link #commit}. The block must not have been compacted since. */
+    void removeAppended() {
+        long event = lastEvent();
+        int length = StoredStreamEvent.length(event);
+        endSlot--;
+        writeOffset -= length;
+        appendedBytes -= length + SLOT_BYTES;
+        liveBytes -= length;
+        bytes -= bytesOf(event);
+        holdsLargeEvent = false;
+    }
+
     /** Shrinks the block after its last event was added, if that saves at least an eighth. */
     void shrinkToFit(SlabAllocator slab) {
         int requiredBytes = writeOffset + endSlot * SLOT_BYTES;
@@ -284,6 +296,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** Removes an existing event by its index. Its references must already be released. */
     void remove(SlabAllocator slab, int index) {
+        unlink(index);
+        compactIfSparse(slab);
+    }
+
+    /** Like {@link #remove}, but the event's bytes keep their position in the block. */
+    void unlink(int index) {
         long event = event(index);
         bytes -= bytesOf(event);
         liveBytes -= StoredStreamEvent.length(event);
@@ -295,6 +313,31 @@ final class StreamEventChunk extends CopyOnWriteUnit {
             RawMemory.copy(from, from + SLOT_BYTES, (long) (endSlot - 1 - (firstSlot + index)) * SLOT_BYTES);
             endSlot--;
         }
+    }
+
+    /** Undoes {@link #unlink} for the event at this position in the block, and returns the event's address. */
+    long relink(SlabAllocator slab, int index, int position) {
+        if (index == 0) {
+            firstSlot--;
+        } else {
+            // The block may have been shrunk since the slot was deleted.
+            int requiredBytes = writeOffset + (endSlot + 1) * SLOT_BYTES;
+            if (requiredBytes > capacity) {
+                resize(slab, requiredBytes);
+            }
+            long from = slotAddress(endSlot - 1);
+            RawMemory.copy(from, from - SLOT_BYTES, (long) (endSlot - (firstSlot + index)) * SLOT_BYTES);
+            endSlot++;
+        }
+        RawMemory.putShort(slotAddress(firstSlot + index), (short) position);
+        long event = block + position;
+        bytes += bytesOf(event);
+        liveBytes += StoredStreamEvent.length(event);
+        return event;
+    }
+
+    /** Writes the block again if removed events take more than half of it. */
+    void compactIfSparse(SlabAllocator slab) {
         if (count() > 0 && 2 * liveBytes < writeOffset - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
             compact(slab);
         }

@@ -99,6 +99,9 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
      */
     long retentionDeadline = Long.MAX_VALUE;
 
+    /** The serial number of the last transaction that has a {@link RoomBeforeImage} of this room. */
+    long journalSerial;
+
     @Nullable
     RoomConsumerGroups groups;
 

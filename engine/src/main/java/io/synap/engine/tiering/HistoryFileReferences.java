@@ -1,5 +1,6 @@
 package io.synap.engine.tiering;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
@@ -21,12 +22,14 @@ public final class HistoryFileReferences {
     private record Unused(HistoryFileId fileId, int contentLength, long lastImage) {}
 
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     private final Map<HistoryFileId, Count> counts = new HashMap<>();
     private final ArrayDeque<Unused> unused = new ArrayDeque<>();
     private @Nullable HistoryFileStore store;
 
-    public HistoryFileReferences(CopyOnWriteUnitRegistry units) {
+    public HistoryFileReferences(CopyOnWriteUnitRegistry units, UndoJournal journal) {
         this.units = units;
+        this.journal = journal;
     }
 
     /** Switches to another store, and retains all referenced files in it. */
@@ -51,9 +54,25 @@ public final class HistoryFileReferences {
             store().retain(fileId, contentLength);
         }
         counts.put(fileId, new Count(contentLength, count == null ? 1 : count.references() + 1));
+        if (journal.isOpen()) {
+            journal.add(() -> release(fileId));
+        }
     }
 
+    /** Removes a reference. In a transaction, it still counts until the commit, so that the store keeps the file. */
     public void release(HistoryFileId fileId) {
+        if (journal.isOpen()) {
+            journal.add(new UndoJournal.Entry() {
+                @Override
+                public void rollBack() {}
+
+                @Override
+                public void commit() {
+                    release(fileId);
+                }
+            });
+            return;
+        }
         Count count = counts.remove(fileId);
         if (count == null) {
             throw new IllegalStateException("nothing refers to history file " + fileId);

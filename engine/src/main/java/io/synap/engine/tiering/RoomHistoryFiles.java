@@ -1,6 +1,7 @@
 package io.synap.engine.tiering;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -128,7 +129,7 @@ public final class RoomHistoryFiles {
         updateTotals(file, 1);
     }
 
-    /** Removes the first file, or any file without events. */
+    /** Removes the first file, the last file, or any file without events. */
     public void remove(SealedHistoryFile file) {
         updateTotals(file, -1);
         if (file != get(0)) {
@@ -141,6 +142,22 @@ public final class RoomHistoryFiles {
             files.subList(0, firstIndex).clear();
             firstIndex = 0;
         }
+    }
+
+    /** Undoes {@link #remove}. The file still has its chunk number. */
+    public void reinsert(SealedHistoryFile file) {
+        int index = fileIndexOf(file.layout.baseOffset()) + 1;
+        updateTotals(file, 1);
+        if (index > 0) {
+            files.add(firstIndex + index, file);
+            return;
+        }
+        if (firstIndex == 0) {
+            // Leaves space at the front, because the rollback of a trim inserts many files there.
+            firstIndex = files.size() + 1;
+            files.addAll(0, Collections.nCopies(firstIndex, null));
+        }
+        files.set(--firstIndex, file);
     }
 
     /** Replaces this many consecutive files from an index on with one file. */
@@ -164,22 +181,22 @@ public final class RoomHistoryFiles {
         firstOffset = -1;
     }
 
-    /** Updates the totals after events were removed from a file. */
-    public void onEventsRemoved(int events, long eventBytes) {
-        length -= events;
-        bytes -= eventBytes;
+    /** Updates the totals after events were removed from a file ({@code events} is negative) or restored. */
+    public void onEventsChanged(int events, long eventBytes) {
+        length += events;
+        bytes += eventBytes;
         firstOffset = -1;
     }
 
-    /** Renumbers the chunks after one was removed from a file. */
-    public void onChunkRemoved(SealedHistoryFile file) {
+    /** Renumbers the chunks after one was removed from a file ({@code change} is -1) or restored (1). */
+    public void onChunksChanged(SealedHistoryFile file, int change) {
         if (file == get(0)) {
             // Chunk numbers are relative to the first file, so raising its base lowers the numbers of all later files.
-            file.firstChunk++;
+            file.firstChunk -= change;
             return;
         }
         for (int index = size() - 1; get(index) != file; index--) {
-            get(index).firstChunk--;
+            get(index).firstChunk += change;
         }
     }
 

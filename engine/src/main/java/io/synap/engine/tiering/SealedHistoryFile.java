@@ -1,5 +1,6 @@
 package io.synap.engine.tiering;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
@@ -147,6 +148,12 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         erasurePendingSince = Math.min(erasurePendingSince, now);
     }
 
+    /** Returns the journal entry that undoes the next {@link #recordRemoval}. */
+    public UndoJournal.Entry erasureBeforeImage() {
+        long pendingSince = erasurePendingSince;
+        return () -> erasurePendingSince = pendingSince;
+    }
+
     /** Switches to the id of the resealed file, in which the removed events are erased. */
     public void markResealed(HistoryFileId resealedId) {
         id = resealedId;
@@ -240,6 +247,28 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
                     directoryEntryAddress(chunk),
                     (long) (chunkCount - chunk) * ENTRY_BYTES);
         }
+    }
+
+    /** Returns the journal entry that undoes the next {@link #remove}, which must have these arguments. */
+    public UndoJournal.Entry removalBeforeImage(int chunk, int index, long eventBytes) {
+        long pendingSince = erasurePendingSince;
+        long baseOffset = baseOffset(chunk);
+        int position = eventsPosition(chunk) - layout.eventsAt();
+        int firstIndex = firstIndex(chunk);
+        int events = count(chunk);
+        return () -> {
+            if (events == 1) {
+                long entry = directoryEntryAddress(chunk);
+                RawMemory.copy(entry, entry + ENTRY_BYTES, (long) (chunkCount - chunk) * ENTRY_BYTES);
+                chunkCount++;
+            }
+            putDirectoryEntry(chunk, baseOffset, position, firstIndex, events);
+            RawMemory.putLong(removalWordAddress(index), RawMemory.getLong(removalWordAddress(index)) & ~(1L << index));
+            count++;
+            bytes += eventBytes;
+            unerasedBytes -= eventBytes;
+            erasurePendingSince = pendingSince;
+        };
     }
 
     private long removalWordAddress(int index) {

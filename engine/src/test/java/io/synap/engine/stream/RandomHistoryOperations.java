@@ -4,6 +4,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.RedriveAction;
 import io.synap.protocol.oplog.SharedGroupOperation;
 import io.synap.protocol.oplog.SharedGroupOperation.Retry;
 import io.synap.protocol.oplog.SharedGroupOperation.Selection;
@@ -91,6 +92,38 @@ final class RandomHistoryOperations {
             default ->
                 new SharedGroupOperation.Read(name, group, consumer, count(), bytes(), random.nextInt(5) == 0, 0, 10);
         };
+    }
+
+    /** The group operations that {@link #next} lacks. */
+    Operation administration() {
+        Selection all = new Selection.Matching(0, Bytes.EMPTY, 0, 0);
+        Selection some = new Selection.Offsets(deadLetters());
+        return switch (random.nextInt(12)) {
+            case 0 -> new SharedGroupOperation.Configure(name, group, config());
+            case 1 -> new SharedGroupOperation.CreateConsumer(name, group, Bytes.utf8("c" + random.nextInt(9)), 10);
+            case 2 -> new SharedGroupOperation.DeleteConsumer(name, group, consumer, random.nextBoolean(), count());
+            case 3 -> new SharedGroupOperation.Extend(name, group, count(), pending());
+            case 4 -> new SharedGroupOperation.Nack(name, group, new Retry.Released(), Bytes.EMPTY, pending());
+            case 5, 6 -> new SharedGroupOperation.Nack(name, group, new Retry.Never(), Bytes.utf8("bad"), pending());
+            case 7 -> new SharedGroupOperation.Redrive(name, group, random.nextBoolean() ? all : some, 0, 20);
+            case 8 -> new SharedGroupOperation.ControlRedrive(name, group, RedriveAction.CANCEL);
+            case 9 -> new SharedGroupOperation.Purge(name, group, random.nextBoolean() ? all : some, 0, 3);
+            case 10 -> new SharedGroupOperation.Create(name, group, config(), new Start.First(), -1, true, 10);
+            default ->
+                new StreamOperation.Configure(
+                        name,
+                        StreamOperation.Mode.UPDATE,
+                        new StreamOperation.Settings(random.nextInt(3) * 20L, null, null, null));
+        };
+    }
+
+    private List<Long> deadLetters() {
+        List<Long> offsets = new ArrayList<>();
+        RoomConsumerGroups groups = room.groups();
+        for (SharedConsumerGroup each : groups == null ? List.<SharedConsumerGroup>of() : groups.all()) {
+            var _ = each.visitDeadLetters(0, 4, entry -> offsets.add(PendingStreamEntry.offset(entry)));
+        }
+        return offsets;
     }
 
     private int count() {
