@@ -4,7 +4,6 @@ import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares a consumer group operation that may deliver <em>sealed</em> events, whose fields are in history files on
@@ -22,8 +21,6 @@ final class GroupDeliveryStager {
     private final SealedFieldReader fieldReader;
     private final SharedConsumerGroup group;
     private final OperationBodyReader body;
-    private final GroupDeliveryForecast.Position position;
-    private final boolean mayFollowAck;
     /**
      * The file ranges of all sealed events visited so far. After a miss, the ranges that were cached must also stay
      * cached for the retry.
@@ -45,18 +42,11 @@ final class GroupDeliveryStager {
      * Creates a stager for one operation.
      *
      * @param body the operation's reader, positioned after the group's name
-     * @param forecast null outside a dry run
      */
-    GroupDeliveryStager(
-            SealedFieldReader fieldReader,
-            SharedConsumerGroup group,
-            OperationBodyReader body,
-            @Nullable GroupDeliveryForecast forecast) {
+    GroupDeliveryStager(SealedFieldReader fieldReader, SharedConsumerGroup group, OperationBodyReader body) {
         this.fieldReader = fieldReader;
         this.group = group;
         this.body = body;
-        this.position = forecast == null ? new GroupDeliveryForecast.Position() : forecast.position(group);
-        this.mayFollowAck = forecast != null && forecast.mayFollowAck;
     }
 
     /**
@@ -83,10 +73,8 @@ final class GroupDeliveryStager {
 
     private void readLimits() {
         countAddress = body.position();
-        // A consumer usually acknowledges one batch of its pending events, and then reads the next batch.
-        int batches = mayFollowAck ? 2 : 1;
-        countMax = batches * Math.min(body.getInt(), Integer.MAX_VALUE / batches);
-        bytesLeft = batches * Math.min(body.getLong(), Long.MAX_VALUE / batches);
+        countMax = body.getInt();
+        bytesLeft = body.getLong();
     }
 
     /**
@@ -130,12 +118,12 @@ final class GroupDeliveryStager {
         countMax = read.countMax();
         bytesLeft = read.bytesMax();
         boolean noAck = read.noAck();
-        if (!noAck && !mayFollowAck && group.availableCount() == 0 && group.isAtPendingLimit()) {
+        if (!noAck && group.availableCount() == 0 && group.isAtPendingLimit()) {
             return;
         }
         // A read first redelivers the pending events without a consumer, and then delivers new events.
         int removedCount = 0;
-        long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, position.redeliveryOffset);
+        long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, 0);
         while (offset >= 0 && shouldContinue()) {
             long event = group.event(group.pending(offset));
             if (event != 0) {
@@ -143,16 +131,13 @@ final class GroupDeliveryStager {
             } else if (++removedCount == GroupReadExecutor.SKIPPED_MAX) {
                 return;
             }
-            position.redeliveryOffset = offset + 1;
             offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, offset + 1);
         }
         StreamRoom room = group.room;
         // The read dead-letters the entries of removed events, which frees capacity for further pending entries.
-        long pendingCount = mayFollowAck ? 0 : group.pendingCount() - removedCount;
+        long pendingCount = group.pendingCount() - removedCount;
         long pendingCapacity = noAck ? Long.MAX_VALUE : group.config.pendingMax() - pendingCount;
-        offset = position.unreadOffset > 0
-                ? room.ceiling(position.unreadOffset)
-                : GroupReadExecutor.nextUndeliveredOffset(group);
+        offset = GroupReadExecutor.nextUndeliveredOffset(group);
         while (offset >= 0 && pendingCapacity > 0 && shouldContinue()) {
             long event = room.event(offset);
             // Only the oldest events are sealed, so all later ones are in memory.
@@ -161,7 +146,6 @@ final class GroupDeliveryStager {
             }
             stageEvent(event);
             pendingCapacity -= group.pending(offset) == 0 ? 1 : 0;
-            position.unreadOffset = offset + 1;
             offset = room.ceiling(offset + 1);
         }
     }

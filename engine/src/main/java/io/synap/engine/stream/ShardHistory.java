@@ -244,11 +244,6 @@ public final class ShardHistory {
      * @throws HistoryFileCacheMissException if fields must be loaded first; nothing has changed
      */
     public void stage(long operation, long now) {
-        stage(operation, now, null);
-    }
-
-    /** Like {@link #stage(long, long)}. A dry run passes its forecast, which accounts for its earlier commands. */
-    public void stage(long operation, long now, @Nullable GroupDeliveryForecast forecast) {
         if (fileTable.references.isEmpty()) {
             return;
         }
@@ -262,7 +257,7 @@ public final class ShardHistory {
         SharedConsumerGroup group =
                 groups == null ? null : groups.find(body.wrap(operation).nextBytesAddress(), body.lastBytesLength());
         if (groups != null && group != null && (group.room.historyFiles != null || groups.hasRetainedEvents())) {
-            new GroupDeliveryStager(fileTable.fieldReader, group, body, forecast)
+            new GroupDeliveryStager(fileTable.fieldReader, group, body)
                     .stage(EncodedOperation.type(operation), Math.max(now, shardTime.getAsLong()));
         }
     }

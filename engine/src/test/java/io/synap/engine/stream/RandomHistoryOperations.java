@@ -29,7 +29,7 @@ final class RandomHistoryOperations {
     private final Bytes group;
     private final Bytes consumer;
 
-    /** @param room must have events, and no sealed ones */
+    /** @param room must have events */
     RandomHistoryOperations(SplittableRandom random, StreamRoom room) {
         this.random = random;
         this.room = room;

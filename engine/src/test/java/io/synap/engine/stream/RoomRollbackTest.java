@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -17,6 +18,9 @@ import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.SharedGroupOperation.Retry;
+import io.synap.protocol.oplog.SharedGroupOperation.Selection;
+import io.synap.protocol.oplog.SharedGroupOperation.Target;
 import io.synap.protocol.oplog.SharedGroupOperation;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
@@ -161,6 +165,71 @@ final class RoomRollbackTest {
     }
 
     @Test
+    void rollbackRestoresTheThrottleOfAGroup() {
+        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
+            fixture.apply(append(100));
+            fixture.apply(createGroup());
+            fixture.apply(read(50));
+            assertThat(isReadAdmitted(fixture)).isTrue();
+
+            fixture.shard.openJournal();
+            fixture.apply(ackFirst(50));
+            // This lowers the limit to a few more than the remaining pending entries.
+            assertThat(isReadAdmitted(fixture)).isTrue();
+            fixture.shard.rollBack();
+
+            assertThat(isReadAdmitted(fixture)).isTrue();
+        }
+    }
+
+    private static boolean isReadAdmitted(RoomEngineFixture fixture) {
+        return RoomEngineFixture.withEncoded(
+                read(1), operation -> fixture.shard.streams().throttleAndAdmit(operation, 1));
+    }
+
+    @Test
+    void rollbackInAnotherDatabaseWakesAllReadersOfTheShard() {
+        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
+            List<DataTypeStore.Kind> kinds = new ArrayList<>();
+            fixture.apply(append(3));
+            fixture.shard.openJournal();
+            fixture.apply(trimTo(0));
+            fixture.engine.setReadinessListener((_, kind, _) -> kinds.add(kind));
+            fixture.shard.selectDatabase(1);
+
+            fixture.shard.rollBack();
+
+            assertThat(kinds).containsExactly(DataTypeStore.Kind.DATABASES);
+        }
+    }
+
+    @Test
+    void groupProtectsARestoredPendingEventFromRetention() {
+        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
+            Config protecting = new Config(0, 0, 0, 100, true, 10, 10, true);
+            fixture.apply(append(3));
+            fixture.apply(new SharedGroupOperation.Create(ROOM, GROUP, protecting, new Start.First(), -1, true, 10));
+            fixture.apply(read(2));
+            fixture.apply(new SharedGroupOperation.Nack(
+                    ROOM, GROUP, new Retry.Never(), Bytes.EMPTY, List.of(new Target.Delivery(1, 0))));
+
+            // The search for the oldest protected event skips the redriven one, which only its group retains.
+            fixture.shard.openJournal();
+            fixture.apply(ackFirst(1));
+            fixture.apply(new StreamOperation.Configure(
+                    ROOM, StreamOperation.Mode.UPDATE, new Settings(1L, null, null, null)));
+            Selection second = new Selection.Offsets(List.of(1L));
+            assertThat(fixture.apply(new SharedGroupOperation.Redrive(ROOM, GROUP, second, 0, 0))
+                            .applied())
+                    .isTrue();
+            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset()).isEqualTo(2);
+            fixture.shard.rollBack();
+
+            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset()).isZero();
+        }
+    }
+
+    @Test
     void journalSizeDoesNotDependOnTheLengthOfTheRoomOrOfItsPendingEntries() {
         assertThat(journalBytes(20_000)).isPositive().isEqualTo(journalBytes(20));
     }
@@ -171,9 +240,7 @@ final class RoomRollbackTest {
             fixture.apply(createGroup());
             fixture.apply(read(length));
             fixture.shard.openJournal();
-            var first = new SharedGroupOperation.Target.Delivery(0, 0);
-            var ack = new SharedGroupOperation.Ack(ROOM, GROUP, List.of(first));
-            for (Operation change : List.of(append(1), read(1), ack, trimTo(length))) {
+            for (Operation change : List.of(append(1), read(1), ackFirst(1), trimTo(length))) {
                 assertThat(fixture.apply(change).applied()).isTrue();
             }
             return fixture.shard.journalBytes();
@@ -183,6 +250,15 @@ final class RoomRollbackTest {
     private static Operation append(int count) {
         NewEvent event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "some text"));
         return new StreamOperation.Append(ROOM, true, Trim.NONE, Collections.nCopies(count, event));
+    }
+
+    private static Operation ackFirst(int count) {
+        return new SharedGroupOperation.Ack(
+                ROOM,
+                GROUP,
+                IntStream.range(0, count)
+                        .<Target>mapToObj(offset -> new Target.Delivery(offset, 0))
+                        .toList());
     }
 
     private static Operation trimTo(int length) {
