@@ -60,7 +60,7 @@ public final class CollectionCliCommands {
                 .calls("script.kill", CliResultPrinter.result());
         group.command(
                         "transaction",
-                        "Execute several commands as one transaction. Exit code 1 if a watched key has changed.")
+                        "Execute all of these commands or none. Exit code 1 if a condition has failed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(CliParameter.json("--watch JSON", "watch", "Expected version of each watched key."))
                 .with(CliParameter.json(

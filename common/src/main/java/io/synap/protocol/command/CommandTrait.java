@@ -25,6 +25,8 @@ public enum CommandTrait {
     IN_TRANSACTION,
     /** The command cannot be part of a transaction, although it names keys or supports idempotency sessions. */
     NOT_IN_TRANSACTION,
+    /** Each step of the command is authorized by itself, so read or write on any queue or stream permits it too. */
+    AUTHORIZES_STEPS,
     /** A follower forwards the command to the leader, although it is a server command that does not write. */
     ON_LEADER,
     /**

@@ -122,23 +122,22 @@ final class JobBatch {
         if (isEmpty()) {
             return Set.of();
         }
-        Optional<List<JsonNode>> publishResponses;
+        Optional<List<List<Long>>> messageIds;
         try {
-            publishResponses = contents.tryCommit(toTransaction());
+            messageIds = contents.tryCommit(toTransaction());
         } catch (SynapClientException e) {
             return onFailure(StorageErrorMapper.of(e));
         } catch (SynapException e) {
             return onFailure(e);
         }
-        if (publishResponses.isEmpty()) {
+        if (messageIds.isEmpty()) {
             return onRefusal(CompactedTable.leaderChanged());
         }
         completions.forEach(this::onCompleted);
-        Set<AsyncCall> refused = new HashSet<>();
-        Iterator<JsonNode> responses = publishResponses.get().iterator();
-        starts.forEach((type, started) -> refused.addAll(onPublished(type, started, responses.next())));
+        Iterator<List<Long>> idsByType = messageIds.get().iterator();
+        starts.forEach((type, started) -> onPublished(type, started, idsByType.next()));
         completions.keySet().forEach(type -> runs.enforceLimitsAfterCommit(contents, type));
-        return refused;
+        return Set.of();
     }
 
     private JobTransaction toTransaction() {
@@ -157,9 +156,8 @@ final class JobBatch {
                     .toList());
         });
         starts.forEach((type, started) -> {
-            List<UnpublishedJob> jobs = started.stream().map(Start::job).toList();
-            runs.storeTypeIfNeeded(contents, type, jobs, transaction);
-            transaction.publish(jobs);
+            JobRunHistory.storeTypeIfNeeded(contents, type, transaction);
+            transaction.publish(started.stream().map(Start::job).toList());
         });
         return transaction;
     }
@@ -201,23 +199,13 @@ final class JobBatch {
         }
     }
 
-    /** Answers the starts of a type. Returns those to execute again, because the queue has refused their messages. */
-    private List<AsyncCall> onPublished(JobType type, List<Start> started, JsonNode response) {
+    private void onPublished(JobType type, List<Start> started, List<Long> messageIds) {
         List<JobRun> unpublished =
                 started.stream().map(start -> start.job().run()).toList();
-        List<JobRun> published = runs.onPublished(contents, type, unpublished, response);
+        List<JobRun> published = runs.onPublished(contents, type, unpublished, messageIds);
         for (int i = 0; i < published.size(); i++) {
             started.get(i).call().markChanged();
             started.get(i).onPublished().accept(published.get(i));
         }
-        if (!published.isEmpty()) {
-            return List.of();
-        }
-        List<AsyncCall> refused = started.stream().map(Start::call).toList();
-        if (calls.size() > 1) {
-            return refused;
-        }
-        refused.getFirst().fail(new SynapException(ErrorCode.QUEUE_FULL, JobRunHistory.refusalReason(response)));
-        return List.of();
     }
 }

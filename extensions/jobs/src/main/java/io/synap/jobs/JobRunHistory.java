@@ -1,6 +1,5 @@
 package io.synap.jobs;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.BlockingQueues;
@@ -182,47 +181,39 @@ final class JobRunHistory {
     }
 
     /**
-     * Publishes the jobs of a schedule's ticks, and stores their runs and the schedule in one transaction. Then stores a
-     * cancelled run for each message that the queue has refused.
+     * Publishes the jobs of a schedule's ticks, and stores their runs and the schedule in one transaction. If the queue
+     * refuses a message, the schedule advances with the earlier jobs, and the others become cancelled runs.
      */
     void publishTicks(JobStore.Contents contents, JobType type, List<UnpublishedJob> jobs, JobSchedule schedule) {
         JobTransaction transaction = new JobTransaction().put(schedule);
-        storeTypeIfNeeded(contents, type, jobs, transaction);
+        storeTypeIfNeeded(contents, type, transaction);
         jobs.forEach(job -> transaction.publish(List.of(job)));
-        List<JsonNode> responses = contents.commit(transaction);
-        for (int i = 0; i < jobs.size(); i++) {
-            JobRun run = jobs.get(i).run();
-            JsonNode response = responses.get(i);
-            if (onPublished(contents, type, List.of(run), response).isEmpty()) {
-                JobRun cancelled = run.ended(JobRun.CANCELLED, refusalReason(response), store.nowMillis());
-                saveAndNotify(contents, type, List.of(cancelled), List.of());
-            }
+        try {
+            List<Long> messageIds =
+                    contents.commit(transaction).stream().map(List::getFirst).toList();
+            var _ = onPublished(contents, type, jobs.stream().map(UnpublishedJob::run).toList(), messageIds);
+        } catch (JobTransaction.PublishRefusedException e) {
+            publishTicks(contents, type, jobs.subList(0, e.publishIndex()), schedule);
+            List<JobRun> cancelled = jobs.stream()
+                    .skip(e.publishIndex())
+                    .map(job -> job.run().ended(JobRun.CANCELLED, String.valueOf(e.getMessage()), store.nowMillis()))
+                    .toList();
+            saveAndNotify(contents, type, cancelled, List.of());
         }
     }
 
-    /**
-     * A built-in type is not stored until its first job. A type is also stored again before a job that may exceed
-     * {@code limits.message_bytes_max}, because a transaction raises that limit only after its first write.
-     */
-    void storeTypeIfNeeded(
-            JobStore.Contents contents, JobType type, List<UnpublishedJob> jobs, JobTransaction transaction) {
-        if (contents.find(JobType.class, type.id()).isEmpty()
-                || jobs.stream().anyMatch(job -> job.bodyBytesMax() > settings.messageBytesMax())) {
+    /** A built-in type is not stored until its first job. */
+    static void storeTypeIfNeeded(JobStore.Contents contents, JobType type, JobTransaction transaction) {
+        if (contents.find(JobType.class, type.id()).isEmpty()) {
             var _ = transaction.put(type);
         }
     }
 
-    static String refusalReason(JsonNode publishResponse) {
-        return "the queue has refused the message: "
-                + publishResponse.path("error").asText();
-    }
-
     /**
-     * Caches the message ids of published runs, and returns these runs; none if the queue has refused their messages.
-     * The run tracker stores the ids later, or finds them again after a restart.
+     * Caches the message ids of published runs, and returns these runs. The run tracker stores the ids later, or finds
+     * them again after a restart.
      */
-    List<JobRun> onPublished(JobStore.Contents contents, JobType type, List<JobRun> runs, JsonNode response) {
-        List<Long> messageIds = JobTransaction.messageIdsOf(response);
+    List<JobRun> onPublished(JobStore.Contents contents, JobType type, List<JobRun> runs, List<Long> messageIds) {
         List<JobRun> published = new ArrayList<>();
         for (int i = 0; i < messageIds.size(); i++) {
             published.add(runs.get(i).with(runs.get(i).state().withMessageId(messageIds.get(i))));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
@@ -11,6 +12,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
+import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.StorageCalls;
@@ -250,13 +252,13 @@ final class JobStore {
         }
 
         /**
-         * Executes a transaction, and waits until it is on disk. A queue can still refuse messages, for example
-         * because of its byte limit. Their runs are then not stored.
+         * Executes a transaction, and waits until it is on disk.
          *
-         * @return the queue's response to each {@link JobTransaction#publish}. Empty if nothing was executed, because
-         *     another leader has written, a receipt is invalid or a queue was deleted; the cache is then refreshed
+         * @return the message ids of each {@link JobTransaction#publish}. Empty if nothing was executed, because another
+         *     leader has written, a receipt is invalid or a queue was deleted; the cache is then refreshed
+         * @throws JobTransaction.PublishRefusedException if a queue has refused messages
          */
-        Optional<List<JsonNode>> tryCommit(JobTransaction transaction) {
+        Optional<List<List<Long>>> tryCommit(JobTransaction transaction) {
             createRoomIfAbsent();
             List<Item> changed = transaction.items();
             List<String> streamIds = nextStreamIds(changed.size());
@@ -274,25 +276,23 @@ final class JobStore {
                     events,
                     removedKeys.stream().map(key -> cached(key).streamId()).toList(),
                     nextOffset);
-            Optional<JobTransaction.Outcome> outcome =
-                    transaction.outcomeOf(Caller.await(durableClient.command("transaction.run", request)));
+            Optional<JobTransaction.Outcome> outcome;
+            try {
+                outcome = transaction.outcomeOf(Caller.await(durableClient.command("transaction.run", request)));
+            } catch (SynapClientException e) {
+                throw transaction.stepErrorOf(StorageErrorMapper.of(e)).orElseThrow(() -> e);
+            }
             if (outcome.isEmpty()) {
                 refresh();
                 return Optional.empty();
             }
-            List<Long> offsets = outcome.get().offsets();
-            if (!offsets.isEmpty()) {
-                cacheWritten(
-                        changed.subList(0, offsets.size()), streamIds.subList(0, offsets.size()), offsets.getLast());
-            }
-            if (outcome.get().hasRemoved()) {
-                removedKeys.forEach(this::removeFromCache);
-            }
-            return Optional.of(outcome.get().publishResponses());
+            cacheWritten(changed, streamIds, outcome.get().lastOffset());
+            removedKeys.forEach(this::removeFromCache);
+            return Optional.of(outcome.get().messageIds());
         }
 
         /** @throws SynapException OVERLOADED if another leader has written */
-        List<JsonNode> commit(JobTransaction transaction) {
+        List<List<Long>> commit(JobTransaction transaction) {
             return tryCommit(transaction).orElseThrow(CompactedTable::leaderChanged);
         }
 

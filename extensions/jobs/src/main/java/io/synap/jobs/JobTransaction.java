@@ -7,35 +7,57 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The changes of one {@code transaction.run}, which {@link JobStore.Contents#tryCommit} executes. Confined to one
  * thread.
  *
- * <p>The steps are: store the items, acknowledge, remove runs, and for each publish its messages and then its runs.
- * There is no rollback, but nothing is written after a message that its queue refuses, so no run is stored without its
- * message. The receipts and the queues are watched, so neither a lost lease nor a deleted queue can fail a step.
+ * <p>The steps are: store the items, acknowledge, remove runs, and for each publish its messages and then its runs. They
+ * are all or nothing. The receipts and the queues are watched, so that a lost lease or a deleted queue is an abort.
  */
 final class JobTransaction {
+    /** The start of the error of a step. */
+    private static final Pattern FAILED_STEP = Pattern.compile("step (\\d+) \\(([^)]+)\\)(?:, item \\d+)?: ");
+
+    private static final String PUBLISH = "queue.mpublish";
+
     /**
-     * The reply of an executed transaction.
+     * The reply of a committed transaction.
      *
-     * @param offsets the offsets of the stored {@link #items}. The runs of refused messages are missing at the end
+     * @param lastOffset the offset of the last of the {@link #items}
+     * @param messageIds the ids of the messages of each {@link #publish}
      */
-    record Outcome(List<Long> offsets, boolean hasRemoved, List<JsonNode> publishResponses) {}
+    record Outcome(long lastOffset, List<List<Long>> messageIds) {}
+
+    /** A queue has refused messages, for example because of its byte limit. Nothing has changed. */
+    static final class PublishRefusedException extends SynapException {
+        private final int publishIndex;
+
+        private PublishRefusedException(int publishIndex, ErrorCode code, String reason) {
+            super(code, "the queue has refused the message: " + reason);
+            this.publishIndex = publishIndex;
+        }
+
+        /** How many calls of {@link #publish} precede the refused one. */
+        int publishIndex() {
+            return publishIndex;
+        }
+    }
 
     private final List<JobStore.Item> items = new ArrayList<>();
     private final Map<String, List<String>> receiptsByQueue = new LinkedHashMap<>();
     private final List<JobRun> removedRuns = new ArrayList<>();
     private final List<List<UnpublishedJob>> publishes = new ArrayList<>();
 
-    /** A transaction that acknowledges or removes needs at least one item. */
+    /** A transaction needs at least one item or publish. */
     JobTransaction put(JobStore.Item item) {
         items.add(item);
         return this;
@@ -89,8 +111,7 @@ final class JobTransaction {
             List<Arguments> messages =
                     jobs.stream().map(UnpublishedJob::message).toList();
             steps.add(step(
-                    "queue.mpublish",
-                    Arguments.none().text("queue", queueOf(jobs)).objects("messages", messages)));
+                    PUBLISH, Arguments.none().text("queue", queueOf(jobs)).objects("messages", messages)));
             steps.add(storeStep(events.subList(from, from + jobs.size())));
             from += jobs.size();
         }
@@ -100,7 +121,7 @@ final class JobTransaction {
                 .object("watch_receipts", watchedReceipts());
     }
 
-    /** A queue that is watched without receipts must exist. QUEUE_NOT_FOUND would not stop the later steps. */
+    /** A queue that is watched without receipts must exist. */
     private Arguments watchedReceipts() {
         Map<String, List<String>> byQueue = new LinkedHashMap<>(receiptsByQueue);
         publishes.forEach(jobs -> byQueue.putIfAbsent(queueOf(jobs), List.of()));
@@ -122,81 +143,41 @@ final class JobTransaction {
         return Arguments.none().text("command", command).object("payload", payload);
     }
 
-    /**
-     * Reads the reply; empty if the transaction has aborted.
-     *
-     * @throws SynapException a refusal other than a queue's, or DURABILITY_UNKNOWN if only some steps may have written
-     */
+    /** Reads the reply; empty if the transaction has aborted. */
     Optional<Outcome> outcomeOf(Value reply) {
         // The reply is JSON text. Each access through Value would parse it again.
-        JsonNode steps = SnakeCaseJson.read(reply.bytes(), JsonNode.class).path("results");
-        if (!steps.isArray()) {
+        JsonNode results = SnakeCaseJson.read(reply.bytes(), JsonNode.class).path("results");
+        if (!results.isArray()) {
             return Optional.empty();
         }
-        errorOf(steps.get(0)).ifPresent(this::checkFirstStep);
-        Iterator<JsonNode> results = steps.iterator();
-        List<Long> offsets = new ArrayList<>(items.isEmpty() ? List.of() : offsetsOf(results.next()));
-        for (int i = 0; i < receiptsByQueue.size(); i++) {
-            requireSuccess(results.next());
-        }
-        boolean hasRemoved = !removedRuns.isEmpty() && errorOf(results.next()).isEmpty();
-        List<JsonNode> publishResponses = new ArrayList<>();
-        while (results.hasNext()) {
-            JsonNode published = results.next();
-            JsonNode stored = results.next();
-            if (errorOf(published).isEmpty() || errorOf(stored).isEmpty()) {
-                requireSuccess(published);
-                requireSuccess(stored);
-                offsets.addAll(offsetsOf(stored));
-            }
-            publishResponses.add(published);
-        }
-        return Optional.of(new Outcome(offsets, hasRemoved, publishResponses));
-    }
-
-    /** Throws the error of the first step, unless a queue has refused its messages. */
-    private void checkFirstStep(SynapException error) {
-        // Only these errors keep the later steps from writing.
-        if (!error.code().isCapacityRefusal()) {
-            throw partlyExecuted(error);
-        }
-        if (!items.isEmpty() || error.code().kind() == ErrorCode.Kind.UNAVAILABLE) {
-            throw error;
-        }
-    }
-
-    private static List<Long> offsetsOf(JsonNode storeResult) {
-        return storeResult
-                .path("events")
-                .valueStream()
-                .map(event -> event.required("offset").asLong())
+        JsonNode lastEvents = results.get(publishes.isEmpty() ? 0 : results.size() - 1).required("events");
+        List<List<Long>> messageIds = IntStream.range(0, publishes.size())
+                .mapToObj(index -> results.get(firstPublishStep() + 2 * index)
+                        .required("messages")
+                        .valueStream()
+                        .map(message -> message.required("message_id").asLong())
+                        .toList())
                 .toList();
+        return Optional.of(
+                new Outcome(lastEvents.get(lastEvents.size() - 1).required("offset").asLong(), messageIds));
     }
 
-    private static void requireSuccess(JsonNode result) {
-        errorOf(result).ifPresent(error -> {
-            throw partlyExecuted(error);
-        });
+    private int firstPublishStep() {
+        return (items.isEmpty() ? 0 : 1) + receiptsByQueue.size() + (removedRuns.isEmpty() ? 0 : 1);
     }
 
-    private static SynapException partlyExecuted(SynapException cause) {
-        return new SynapException(
-                ErrorCode.DURABILITY_UNKNOWN,
-                "the request may have been executed, in whole or in part: " + cause.getMessage());
-    }
-
-    /** Returns the error of a step; empty if it has succeeded. */
-    private static Optional<SynapException> errorOf(JsonNode result) {
-        String message = result.path("error").asText();
-        return Optional.ofNullable(result.path("code").textValue())
-                .map(code -> new SynapException(ErrorCode.valueOf(code), message));
-    }
-
-    /** Returns the message ids of a {@link #publish}; none if the queue has refused the messages. */
-    static List<Long> messageIdsOf(JsonNode publishResponse) {
-        JsonNode messages = publishResponse.path("messages");
-        return messages.valueStream()
-                .map(message -> message.required("message_id").asLong())
-                .toList();
+    /** Returns the error of a failed step without the step, which means nothing to a client; empty for any other error. */
+    Optional<SynapException> stepErrorOf(SynapException error) {
+        String message = String.valueOf(error.getMessage());
+        Matcher step = FAILED_STEP.matcher(message);
+        if (!step.lookingAt()) {
+            return Optional.empty();
+        }
+        String reason = message.substring(step.end());
+        return Optional.of(
+                step.group(2).equals(PUBLISH) && !error.code().retryIsSafe()
+                        ? new PublishRefusedException(
+                                (Integer.parseInt(step.group(1)) - firstPublishStep()) / 2, error.code(), reason)
+                        : new SynapException(error.code(), reason));
     }
 }

@@ -49,11 +49,6 @@ record UnpublishedJob(JobRun run, String body, long dueMs) {
         return new UnpublishedJob(run, new String(body, UTF_8), dueMs);
     }
 
-    /** An upper bound on the size of the body, in which a character takes up to three bytes. */
-    long bodyBytesMax() {
-        return 3L * body.length();
-    }
-
     /** The message for {@code queue.mpublish}. */
     Arguments message() {
         Arguments headers = Arguments.none().text(JobRun.ID, run.id()).text(JobRun.CORRELATION, run.correlationId());

@@ -14,6 +14,7 @@ import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.MissingGrantException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,7 +195,7 @@ public final class AccessControl {
         if (permissions.deniesDangerous() && command.isDangerous()) {
             throw new MissingGrantException(domain, command.name());
         }
-        if (command.isForEveryone()) {
+        if (command.isForEveryone() || (command.has(CommandTrait.AUTHORIZES_STEPS) && mayUseMessages(permissions))) {
             return;
         }
         for (Permission permission : command.requiredPermissions()) {
@@ -205,5 +206,12 @@ public final class AccessControl {
                 throw EffectivePermissions.missingGrantError(domain, permission, "");
             }
         }
+    }
+
+    /** Consumers write too, because they acknowledge and commit offsets. */
+    private static boolean mayUseMessages(EffectivePermissions permissions) {
+        return Stream.of(PermissionDomain.QUEUE, PermissionDomain.STREAM)
+                .anyMatch(domain -> permissions.allowsAny(domain, Permission.READ)
+                        || permissions.allowsAny(domain, Permission.WRITE));
     }
 }

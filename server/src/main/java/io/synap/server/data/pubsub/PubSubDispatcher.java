@@ -326,13 +326,18 @@ public final class PubSubDispatcher {
     public Prepared preparePublish(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
         pubSub.checkChannelLength(channelLength);
         pubSub.checkPayloadLength(payloadLength);
-        int slot = resolveRouteSlot(channel, channelLength, sharded);
-        countPublished(slot);
-        CachedChannelSubscribers channelSubscribers = routeAt(slot);
-        PubSubMessage message = pubSub.createMessage(
-                channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
-        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
-        return new Prepared(delivery.receivers(), () -> send(delivery));
+        byte[] name = routeAt(resolveRouteSlot(channel, channelLength, sharded)).channel();
+        return preparePublish(
+                pubSub.createMessage(name, RawMemory.toArray(payload, payloadLength), Collections.emptyMap()), sharded);
+    }
+
+    /** The message counts as published only when it is sent, because its transaction can still roll back. */
+    Prepared preparePublish(PubSubMessage message, boolean sharded) {
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, route(message.channel(), sharded));
+        return new Prepared(delivery.receivers(), () -> {
+            countPublished(resolveRouteSlot(message.channel(), sharded));
+            send(delivery);
+        });
     }
 
     /**

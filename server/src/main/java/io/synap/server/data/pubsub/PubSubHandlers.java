@@ -86,10 +86,10 @@ final class PubSubHandlers {
                 ? pubSub.createMessage(name, payload, metadata)
                 : pubSub.createMessage(name, payload, value.isTextual(), metadata);
         if (call.isTransactionStep()) {
-            call.afterCommit(() -> {
-                var _ = pubSub.publish(message);
-            });
-            writePublished(call, message.id(), name, pubSub.countReceivers(message));
+            PubSubDispatcher.Prepared prepared =
+                    pubSub.dispatcher(pubSub.currentExecutor()).preparePublish(message, /* sharded= */ false);
+            call.afterCommit(prepared.send());
+            writePublished(call, message.id(), name, prepared.receivers());
             return;
         }
         PubSubShardGroupBridge bridge = pubSub.activeBridge();

@@ -91,7 +91,7 @@ public final class TransactionDescriptors {
                     "run", "Executes all of its commands or none, if its conditions hold.", "The result of each step.")
             .takes(COMMANDS, optional(WATCH, WATCH_ROOMS, WATCH_RECEIPTS, PROTOBUF_RESULTS))
             .withRetrySafety(RetrySafety.IN_SESSION)
-            .with(CommandTrait.NOT_IN_TRANSACTION)
+            .with(CommandTrait.NOT_IN_TRANSACTION, CommandTrait.AUTHORIZES_STEPS)
             .route(post("/api/v1/transactions"));
     static final CommandSpec TRANSACTION_MULTI =
             preparation("multi", "Begins to queue the writes that have a client_id.");

@@ -3,8 +3,6 @@ package io.synap.server.data.transaction;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -12,10 +10,10 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.NotFoundMessages;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.node.TransactionAdmission;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.ProtoResultEncoder;
@@ -128,29 +126,32 @@ final class TransactionRunner {
         }
         admit(transaction);
         accessor.openJournal();
-        boolean commits = false;
         try {
-            JsonResultEncoder out = new JsonResultEncoder(256);
-            out.beginObject().name("success").flag(true).name("results").beginArray();
-            for (int index = 0; index < transaction.steps().size(); index++) {
-                FailedCondition failed = executeStep(call, transaction, index, out);
-                if (failed != null) {
-                    return failed.with("step", index).toReply();
-                }
-            }
-            byte[] reply = out.endArray().endObject().toArray();
-            commits = true;
-            return reply;
+            return executeSteps(call, transaction);
         } catch (SynapException e) {
+            // A step can have failed only because an earlier one has missed its events.
+            accessor.transaction().throwIfEventsMissing();
             if (StepErrors.redirectsRequest(e) || e.code().retryIsSafe()) {
                 throw e;
             }
+            accessor.rollBack();
             return StepErrors.toStoredReply(e);
-        } finally {
-            if (!commits) {
+        }
+    }
+
+    private byte[] executeSteps(CommandCall call, Transaction transaction) {
+        JsonResultEncoder out = new JsonResultEncoder(256);
+        out.beginObject().name("success").flag(true).name("results").beginArray();
+        for (int index = 0; index < transaction.steps().size(); index++) {
+            FailedCondition failed = executeStep(call, transaction, index, out);
+            if (failed != null) {
+                accessor.transaction().throwIfEventsMissing();
                 accessor.rollBack();
+                return failed.with("step", index).toReply();
             }
         }
+        accessor.transaction().throwIfEventsMissing();
+        return out.endArray().endObject().toArray();
     }
 
     private void admit(Transaction transaction) {
@@ -185,7 +186,7 @@ final class TransactionRunner {
         int resultStart = out.size();
         try {
             if (step.command().spec().writes()) {
-                accessor.admitTransactionWrite(step.effective().has(RedisCommandFlag.DENYOOM));
+                accessor.admitTransactionWrite();
             }
             if (transaction.hasProtobufResults()) {
                 ProtoResultEncoder result = ProtoResultEncoder.forTranscoding(/* isBinary= */ true);
@@ -194,28 +195,32 @@ final class TransactionRunner {
             } else {
                 runHandler(call, transaction, step, out, RESULTS_BYTES_MAX);
             }
+        } catch (HistoryMissException e) {
+            out.truncate(resultStart);
+            accessor.transaction().collectMiss(e);
         } catch (SynapException e) {
-            if (e.code() == ErrorCode.RESULT_FORGOTTEN || e.code() == ErrorCode.REPLY_TOO_LARGE) {
-                // A write whose result is too large is rolled back, so its result is not lost.
-                throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
-            }
-            if (transaction.onError() == OnError.ROLL_BACK || rollsBackExec(e, step.effective())) {
-                throw NotFoundMessages.withName(e, step.payload()::displayText);
-            }
+            throwIfRollsBack(transaction, step, e);
             if (e.code() == ErrorCode.NO_PERMISSION) {
                 call.identity()
                         .auditRefusal(step.name(), executor.currentReply().authState().host(), e);
             }
-            accessor.transaction().noteError(e, step.effective().isBlockingConsume());
             out.truncate(resultStart);
             out.beginObject().name("error").text(String.valueOf(e.getMessage()));
             out.name("code").text(e.code().name()).endObject();
         }
     }
 
-    private static boolean rollsBackExec(SynapException error, CommandSpec command) {
-        return StepErrors.redirectsRequest(error)
-                || ShardTransaction.blocksLaterWrites(error, command.isBlockingConsume());
+    private void throwIfRollsBack(Transaction transaction, PlannedStep.Command step, SynapException error) {
+        if (error.code() == ErrorCode.RESULT_FORGOTTEN) {
+            // The write whose result is too large is rolled back, so no result is lost.
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+        }
+        accessor.transaction().noteError(error, step.effective().isBlockingConsume(), /* isInScript= */ false);
+        // The cause is exact, whereas the error of a Redis command was parsed from its reply.
+        SynapException cause = accessor.transaction().abortCause();
+        if (cause != null || transaction.onError() == OnError.ROLL_BACK || StepErrors.redirectsRequest(error)) {
+            throw NotFoundMessages.withName(cause == null ? error : cause, step.payload()::displayText);
+        }
     }
 
     private void runHandler(

@@ -112,7 +112,7 @@ record TransactionStepCall(
     @Override
     public void afterCommit(Runnable action) {
         ShardAccessor accessor = executor.access();
-        accessor.transaction().afterCommit(position -> executor.commitBarrier().await(position, action));
+        accessor.transaction().afterCommit(position -> executor.commitBarrier().await(position, action), () -> {});
         accessor.countPublishAsEffect();
     }
 

@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.toList;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -175,7 +176,10 @@ final class CommandDocsGenerator {
         return command.requiredPermissions().stream()
                         .map(permission -> "`" + permission.text() + "`")
                         .collect(joining(" and "))
-                + " on `" + command.domain().text() + "`";
+                + " on `" + command.domain().text() + "`"
+                + (command.has(CommandTrait.AUTHORIZES_STEPS)
+                        ? ", or `read` or `write` on `queue` or `stream`; and the permissions of each step"
+                        : "");
     }
 
     private static String retry(CommandSpec command) {

@@ -339,10 +339,12 @@ class JobsTest {
     }
 
     @Test
-    void payloadMayExceedTheMessageSizeLimit() {
+    void payloadAboveTheMessageSizeLimitIsRefusedAndLeavesNoJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
-        String id = jobs.run("{'payload':'" + "x".repeat(129 << 10) + "'}");
-        assertThat(jobs.ids()).containsExactly(id);
+        String body = "{'payload':'" + "x".repeat(129 << 10) + "'}";
+        assertThat(SERVER.post("/api/v1/jobs/" + jobs.type + "/run", body).code())
+                .isEqualTo("MESSAGE_TOO_LARGE");
+        assertThat(jobs.ids()).isEmpty();
     }
 
     @Test
