@@ -22,8 +22,10 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The reader scans the hash table's segments in hash order. An unread entry is saved (copied) before it changes; its
  * replacement has a later version than the image, so the reader skips it. Entries can move within a partly read
  * segment, so the first change saves the rest of that segment and marks it as read. A split copies the mark to both
- * halves, and segments are not merged meanwhile.
+ * halves, and segments are not merged meanwhile. A rollback restores an entry with its old version, after it was saved.
+ * The reader remembers that version, and skips the entry.
  *
  * <p>If the reader is so slow that the saved items reach their limit, the image fails with an overrun; the writer never
  * fails. When a database is flushed, its table is detached instead of copied, and the image reads it there if its size
@@ -69,6 +72,9 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
     private static final int SLICE_BYTES = 192 << 10;
     private static final int SLICE_ENTRIES_MAX = 512;
+
+    /** The approximate heap size of a restored entry's version in a set. */
+    private static final int RESTORED_VERSION_BYTES = 64;
 
     /** The maximum size of one entry in a slice. */
     private static final int ITEM_BYTES_MAX = ShardImageBuffer.VERSION_BYTES
@@ -287,11 +293,6 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
     }
 
-    /** Whether an entry is unchanged since the image's sequence. */
-    private boolean isInImage(long entry) {
-        return KeyValueEntry.version(entry) <= sequence;
-    }
-
     private boolean sliceHasCapacity() {
         return !hasReachedSliceSize(slice) && slice.bytes() - slice.used() >= ITEM_BYTES_MAX;
     }
@@ -334,6 +335,9 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         private @Nullable LazyFreedKeySpace detached;
         /** Whether this cursor is registered as a listener for changes. */
         private boolean isRegistered = true;
+
+        /** The versions of the saved entries that a rollback has restored in unread segments. */
+        private final Set<Long> restoredVersions = new HashSet<>();
 
         DatabaseCursor(KeySpace keys, int database) {
             this.keys = keys;
@@ -382,6 +386,34 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             old.retain();
             detached = old;
             table = old.table;
+        }
+
+        @Override
+        public void onReattached() {
+            isRegistered = true;
+            table = keys.table;
+            if (detached != null) {
+                detached.release();
+                detached = null;
+            }
+        }
+
+        @Override
+        public void onRestored(long segment, long entry) {
+            if (scanFinished || isOverrun || isSegmentRead(segment) || !isInImage(entry)) {
+                return;
+            }
+            restoredVersions.add(KeyValueEntry.version(entry));
+            savedBytes += RESTORED_VERSION_BYTES;
+            if (savedBytes > savedBytesMax) {
+                cancelAsOverrun();
+            }
+        }
+
+        /** Whether an entry has never changed since the image's sequence. */
+        private boolean isInImage(long entry) {
+            long version = KeyValueEntry.version(entry);
+            return version <= sequence && (restoredVersions.isEmpty() || !restoredVersions.contains(version));
         }
 
         private boolean isSegmentRead(long segment) {

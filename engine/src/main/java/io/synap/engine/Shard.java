@@ -59,7 +59,7 @@ public final class Shard implements CollectionCursor.Owner {
     private final int valueBytesMax;
     private final CopyOnWriteUnitRegistry copyOnWriteUnits = new CopyOnWriteUnitRegistry();
     private final UndoJournal journal = new UndoJournal();
-    private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits);
+    private final ShardIncarnation incarnation = new ShardIncarnation(copyOnWriteUnits, journal);
     private final ShardQueueStore queues;
     private final ShardStreamStore streams;
     private final ShardTopicStore topics;
@@ -91,7 +91,6 @@ public final class Shard implements CollectionCursor.Owner {
     long time;
 
     // The state when the undo journal was opened.
-    private long sequenceBeforeJournal;
     private long timeBeforeJournal;
     private long lastSwapSequenceBeforeJournal;
 
@@ -109,7 +108,8 @@ public final class Shard implements CollectionCursor.Owner {
         this.tracksAccess = options.lfuMode() != LruLfuMode.NONE;
         // The second argument is a random seed, which is nonzero and differs per shard.
         LruLfuClock accessClock = new LruLfuClock(options.lfuMode(), index * 2L + 1);
-        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::notifyReady);
+        this.databases = new ShardDatabases(
+                pool, options.hashSeed(), accessClock, this::notifyReady, journal, this::notifyRestored);
         this.keys = databases.get(0).keys;
         this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
@@ -312,12 +312,12 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /**
-     * Makes the following operations reversible. The caller keeps the lock until {@link #commitJournal} or {@link #rollBack}.
-     * Migration operations and SKIP must not be applied meanwhile.
+     * Makes the following operations reversible. The caller keeps the lock until {@link #commitJournal} or
+     * {@link #rollBack}. Meanwhile no image can be opened, and {@link #apply} throws an IllegalStateException for the
+     * operations of migrations and system records, and for SKIP.
      */
     public void openJournal() {
-        journal.open();
-        sequenceBeforeJournal = sequence;
+        journal.open(sequence);
         timeBeforeJournal = time;
         lastSwapSequenceBeforeJournal = lastSwapSequence;
     }
@@ -339,7 +339,7 @@ public final class Shard implements CollectionCursor.Owner {
     /** Restores the state that the shard had at {@link #openJournal}, including its sequence and its time. */
     public void rollBack() {
         journal.rollBack();
-        setSequenceAndTime(sequenceBeforeJournal, timeBeforeJournal);
+        setSequenceAndTime(journal.sequenceAtOpen(), timeBeforeJournal);
         lastSwapSequence = lastSwapSequenceBeforeJournal;
         switchDatabase(selectedDatabase);
     }
@@ -362,6 +362,9 @@ public final class Shard implements CollectionCursor.Owner {
 
     private void apply(
             long operation, long operationTime, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
+        if (journal.isOpen()) {
+            requireReversible(EncodedOperation.type(operation));
+        }
         selectDatabase(EncodedOperation.database(operation));
         if (OperationType.isMigrationType(EncodedOperation.type(operation))) {
             migration.execute(operation, operationTime, outcome);
@@ -376,6 +379,14 @@ public final class Shard implements CollectionCursor.Owner {
         if (outcome.applied()) {
             sequence++;
             time = now;
+        }
+    }
+
+    private static void requireReversible(byte type) {
+        if (type == OperationType.SKIP
+                || OperationType.isMigrationType(type)
+                || OperationType.isSystemRecordType(type)) {
+            throw new IllegalStateException("an operation of type " + type + " cannot be rolled back");
         }
     }
 
@@ -485,6 +496,14 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
+    /** Reports what a rollback has restored. The listener reads the number of the selected database. */
+    private void notifyRestored(KeySpace keySpace, DataTypeStore.Kind kind, byte[] name) {
+        int selected = selectedDatabase;
+        switchDatabase(databases.numberOf(keySpace));
+        notifyReady(kind, name);
+        switchDatabase(selected);
+    }
+
     /** The earliest deadline of any key or timer; Long.MAX_VALUE if there is none. */
     public long nextDeadline() {
         long next = databases.nextDeadline(databases.earliestDueDatabase());
@@ -523,9 +542,13 @@ public final class Shard implements CollectionCursor.Owner {
 
     /**
      * Does a small part of the housekeeping: frees large values whose last reader is closed, and empties sparse pages,
-     * which moves entries. Returns true if there is more to do.
+     * which moves entries. Returns true if there is more to do. It does nothing while the undo journal is open, because
+     * the journal holds addresses.
      */
     public boolean reclaimMemory() {
+        if (journal.isOpen()) {
+            return false;
+        }
         boolean more = databases.reclaimMemory();
         more |= migration.reclaimMemory();
         for (DataTypeStore store : stores) {
@@ -586,6 +609,9 @@ public final class Shard implements CollectionCursor.Owner {
      * @param savedBytesMax the base limit for data that is copied because it changes before it is read
      */
     ShardImage openImage(long savedBytesMax) {
+        if (journal.isOpen()) {
+            throw new IllegalStateException("an image would contain changes that can still be rolled back");
+        }
         return new CopyOnWriteShardImage(this, databases, copyOnWriteUnits, savedBytesMax);
     }
 

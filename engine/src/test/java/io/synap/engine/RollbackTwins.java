@@ -4,31 +4,116 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.KvOperation.Condition;
 import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.ref.Reference;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Two engines that get the same operations on one shard. The leader also gets transactions that roll back, while its images
  * are being read. Its follower never sees those, so every difference between the two is a fault of the undo journal.
  */
 public final class RollbackTwins implements AutoCloseable {
-    /** An operation with the time at which it is applied. */
-    public record Step(Operation operation, long time) {}
+    /** An encoded operation with the time at which it is applied. */
+    public record Step(Bytes encoded, long time) {
+        public Step(Operation operation, long time) {
+            this(EngineFixture.withEncoded(operation, KeyDeterminismTest::encoded), time);
+        }
+
+        /** Copies the operation at an address. It is for the types that have no {@link Operation}. */
+        public static Step ofEncoded(long operation, long time) {
+            return new Step(KeyDeterminismTest.encoded(operation), time);
+        }
+
+        public static Step swap(int database, int other, long time) {
+            OperationWriter writer = new OperationWriter();
+            long operation = writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other)
+                    .end();
+            Step step = ofEncoded(operation, time);
+            Reference.reachabilityFence(writer);
+            return step.inDatabase(database);
+        }
+
+        public Step inDatabase(int database) {
+            return withAddress(address -> {
+                EncodedOperation.setDatabase(address, database);
+                return ofEncoded(address, time);
+            });
+        }
+
+        public Operation operation() {
+            return withAddress(OperationCodec::decode);
+        }
+
+        public byte type() {
+            return withAddress(EncodedOperation::type);
+        }
+
+        /** Passes the address of a temporary copy of the operation. */
+        public <T> T withAddress(LongFunction<T> function) {
+            try (Arena arena = Arena.ofConfined()) {
+                long address = arena.allocate(encoded.length()).address();
+                RawMemory.copy(encoded.toArray(), 0, address, encoded.length());
+                return function.apply(address);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return withAddress(address -> "type %d on %s in database %d at %d"
+                    .formatted(type(), nameOf(address), EncodedOperation.database(address), time));
+        }
+    }
 
     private static final int IMAGES_MAX = 3;
 
-    private record State(long digest, long usedBytes, long keys, long sequence, long nextDeadline) {
+    /** A time at which every session and every timer is due. */
+    private static final long FAR_FUTURE = 1L << 42;
+
+    private record State(
+            long digest,
+            long usedBytes,
+            long keys,
+            long expiringKeys,
+            long expiringBytes,
+            long sequence,
+            long nextDeadline) {
         static State of(Shard shard) {
-            return new State(shard.digest(), shard.usedBytes(), shard.keyCount(), shard.sequence(), shard.nextDeadline());
+            return new State(
+                    shard.digest(),
+                    shard.usedBytes(),
+                    shard.keyCount(),
+                    shard.databases().expiringKeyCount(),
+                    shard.databases().evictableBytes(EvictionPolicy.VOLATILE_TTL),
+                    shard.sequence(),
+                    shard.nextDeadline());
         }
     }
 
@@ -42,16 +127,31 @@ public final class RollbackTwins implements AutoCloseable {
     private final List<Reading> readings = new ArrayList<>();
     private final Set<Byte> undoneTypes = new HashSet<>();
 
+    /** The operations that delete what the committed steps may have created, in any of {@link #usedDatabases}. */
+    private final Set<Operation> deletions = new LinkedHashSet<>();
+
+    private final BitSet usedDatabases = new BitSet();
+    private final long emptyBytes;
+    private @Nullable HistoryFileStore leaderStore;
+
     /** @param index the shard that gets the operations */
     public RollbackTwins(SplittableRandom random, int index) {
         this.random = random;
         this.index = index;
         this.leader = newEngine();
         this.follower = newEngine();
+        this.emptyBytes = bytesOutsideKeySlabs();
     }
 
     private StorageEngine newEngine() {
         return new StorageEngine(new EngineOptions(random.nextLong(), LruLfuMode.LRU, 1 << 20));
+    }
+
+    /** Lets both engines seal events. The leader's images are restored with its store. */
+    public void useHistoryFileStores(HistoryFileStore ofLeader, HistoryFileStore ofFollower) {
+        leaderStore = ofLeader;
+        leader.useHistoryFileStore(ofLeader);
+        follower.useHistoryFileStore(ofFollower);
     }
 
     public StorageEngine leader() {
@@ -83,7 +183,7 @@ public final class RollbackTwins implements AutoCloseable {
         shard.openJournal();
         for (Step step : steps) {
             if (apply(shard, step).applied()) {
-                undoneTypes.add(EngineFixture.withEncoded(step.operation(), EncodedOperation::type));
+                undoneTypes.add(step.type());
             }
         }
         shard.rollBack();
@@ -94,12 +194,17 @@ public final class RollbackTwins implements AutoCloseable {
 
     /** Applies the steps to both engines, which must give the same outcomes. */
     public void commit(List<Step> steps) throws IOException {
+        commit(steps, random.nextBoolean());
+    }
+
+    /** Like {@link #commit(List)}; the leader opens a journal only if {@code usesJournal} is set. */
+    public void commit(List<Step> steps, boolean usesJournal) throws IOException {
         Shard shard = leader.shard(index);
-        boolean usesJournal = random.nextBoolean();
         if (usesJournal) {
             shard.openJournal();
         }
         for (Step step : steps) {
+            var _ = step.withAddress(this::planDeletion);
             assertThat(describe(apply(shard, step)))
                     .as("the outcome of %s", step)
                     .isEqualTo(describe(apply(follower.shard(index), step)));
@@ -111,24 +216,65 @@ public final class RollbackTwins implements AutoCloseable {
         doBackgroundWork();
     }
 
-    /** Reads the open images to their end, and checks that an empty leader holds no more native memory than its follower. */
-    public void finish() throws IOException {
+    /** Reads the open images to their end. */
+    public void finishImages() throws IOException {
         while (!readings.isEmpty()) {
             readSome(readings.getFirst());
         }
-        assertThat(bytesAfterReset(leader)).as("native memory").isEqualTo(bytesAfterReset(follower));
     }
 
-    private long bytesAfterReset(StorageEngine engine) {
-        engine.shard(index).reset();
-        while (engine.reclaimMemory()) {
-            Thread.onSpinWait();
+    /**
+     * Reads the open images to their end, deletes all data, and checks that the leader has no native memory left. It
+     * deletes by name, because a reset frees whole slabs, including leaked blocks. A committed FLUSH does that too.
+     */
+    public void finish() throws IOException {
+        finishImages();
+        Shard shard = leader.shard(index);
+        Step expiry = new Step(new ShardControlOperation.ExpireDueItems(1_000), FAR_FUTURE);
+        for (int database : usedDatabases.stream().toArray()) {
+            deletions.forEach(deletion -> apply(shard, new Step(deletion, FAR_FUTURE).inDatabase(database)));
+            while (apply(shard, expiry.inDatabase(database)).applied() || shard.reclaimMemory()) {
+                Thread.onSpinWait();
+            }
         }
-        return engine.reservedBytes() - engine.retainedBytes();
+        assertThat(shard.keyCount()).as("keys").isZero();
+        assertThat(shard.databases().sum(KeySpace::entryAndValueSlabBytes))
+                .as("the native memory of keys")
+                .isZero();
+        assertThat(leader.retainedBytes()).as("retained large values").isZero();
+        assertThat(bytesOutsideKeySlabs()).as("the native memory of the other families").isEqualTo(emptyBytes);
+    }
+
+    /** The allocated pages without those of the key slabs, where the hash table of each database has a segment. */
+    private long bytesOutsideKeySlabs() {
+        return leader.pagePool().allocatedBytes()
+                - leader.shard(index).databases().slabBytes();
+    }
+
+    /** Returns whether the operation has added a deletion. */
+    private boolean planDeletion(long operation) {
+        byte type = EncodedOperation.type(operation);
+        Bytes name = nameOf(operation);
+        usedDatabases.set(EncodedOperation.database(operation));
+        if (type == OperationType.SWAP_DATABASES) {
+            usedDatabases.set((int) EncodedOperation.argument(operation));
+            return false;
+        }
+        if (OperationType.isKeyOperation(type)) {
+            return deletions.add(new KvOperation.Delete(name, new Condition.Always(), false, false));
+        }
+        return OperationType.isQueueOperation(type)
+                ? deletions.add(new QueueOperation.Delete(name))
+                : OperationType.isStreamType(type) && deletions.add(new StreamOperation.Delete(name));
+    }
+
+    private static Bytes nameOf(long operation) {
+        return Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     private static OperationOutcome apply(Shard shard, Step step) {
-        return EngineFixture.withEncoded(step.operation(), address -> {
+        return step.withAddress(address -> {
             OperationOutcome outcome = new OperationOutcome();
             shard.apply(address, step.time(), outcome, OperationResultSink.NONE);
             return outcome;
@@ -162,11 +308,15 @@ public final class RollbackTwins implements AutoCloseable {
         if (reading.image().next((address, length) -> KeyDeterminismTest.append(reading.bytes(), address, length))) {
             return;
         }
-        reading.image().close();
         readings.remove(reading);
-        try (StorageEngine restored = newEngine()) {
+        try (var _ = reading.image();
+                StorageEngine restored = newEngine()) {
+            if (leaderStore != null) {
+                restored.useHistoryFileStore(leaderStore);
+            }
             KeyDeterminismTest.restore(restored, index, reading.bytes(), reading.image());
             assertThat(State.of(restored.shard(index))).as("a restored image").isEqualTo(reading.state());
+            restored.shard(index).reset();
         }
     }
 

@@ -21,11 +21,13 @@ public final class ShardIncarnation extends CopyOnWriteUnit {
     private static final long APPEND_NUMBER_BASE = 7L << 44;
 
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     private volatile long start;
     private long countedAppends;
 
-    public ShardIncarnation(CopyOnWriteUnitRegistry units) {
+    public ShardIncarnation(CopyOnWriteUnitRegistry units, UndoJournal journal) {
         this.units = units;
+        this.journal = journal;
     }
 
     /** The lowest number that a counter may assign. Thread-safe. */
@@ -52,7 +54,17 @@ public final class ShardIncarnation extends CopyOnWriteUnit {
             return sequence;
         }
         beforeChange();
+        if (journal.isOpen()) {
+            journal.add(this::uncountAppend);
+        }
         return APPEND_NUMBER_BASE + ++countedAppends;
+    }
+
+    private void uncountAppend() {
+        countedAppends--;
+        if (isInitial()) {
+            units.remove(this);
+        }
     }
 
     private boolean isInitial() {

@@ -30,6 +30,7 @@ public final class UndoJournal {
     private ArrayList<Entry> entries = new ArrayList<>();
     private boolean isOpen;
     private long serial;
+    private long sequenceAtOpen;
     private long bytes;
 
     public boolean isOpen() {
@@ -49,12 +50,18 @@ public final class UndoJournal {
         return bytes;
     }
 
-    public void open() {
+    /** The shard's sequence before the first operation of the open transaction. */
+    public long sequenceAtOpen() {
+        return sequenceAtOpen;
+    }
+
+    public void open(long sequence) {
         if (isOpen) {
             throw new IllegalStateException("the undo journal is already open");
         }
         isOpen = true;
         serial++;
+        sequenceAtOpen = sequence;
     }
 
     /** Adds an entry to the open journal. */
@@ -66,6 +73,11 @@ public final class UndoJournal {
     public void add(Entry entry, long copiedBytes) {
         entries.add(entry);
         bytes += ENTRY_BYTES + copiedBytes;
+    }
+
+    /** Counts a copy of this size that an existing entry has made. */
+    public void countCopy(long copiedBytes) {
+        bytes += copiedBytes;
     }
 
     /** Keeps the changes, and closes the journal. */

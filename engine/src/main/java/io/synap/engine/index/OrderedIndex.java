@@ -235,6 +235,20 @@ public final class OrderedIndex {
         height = 0;
     }
 
+    /** Returns an index that shares the present nodes, for {@link #reattach} after {@link #clearWithoutFreeing}. */
+    public OrderedIndex frozenView() {
+        OrderedIndex view = new OrderedIndex(slab);
+        view.reattach(this);
+        return view;
+    }
+
+    /** Continues with the nodes of a view. The present nodes are not freed. */
+    public void reattach(OrderedIndex view) {
+        root = view.root;
+        height = view.height;
+        rootCapacity = view.rootCapacity;
+    }
+
     private long firstLeaf() {
         long node = root;
         for (int level = height; level > 0; level--) {

@@ -189,7 +189,7 @@ public final class BTreePageAllocator {
      * Drops a reference to the large value at this address, unless the address is 0. The last reference is dropped with
      * {@code disown}, so that the value is freed.
      */
-    private void releaseLarge(long value) {
+    void releaseLarge(long value) {
         if (value != 0 && largeValues.isUnshared(value)) {
             largeValues.disown(value);
         } else if (value != 0) {

@@ -2,6 +2,7 @@ package io.synap.engine.kv;
 
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.oplog.ValueType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a collection while an operation changes it, and then stores it in its entry. It offers the mutations of
@@ -35,6 +36,9 @@ final class CollectionEditor {
 
     private boolean changed;
 
+    /** The journal entry that saves the items of trees that are modified in place; null if none is needed. */
+    private @Nullable TreeBeforeImage beforeImage;
+
     CollectionEditor(KeySpace keys) {
         BTreeEditor editor = new BTreeEditor(keys.pages);
         this.keys = keys;
@@ -53,6 +57,7 @@ final class CollectionEditor {
         hash = nameHash;
         slot = nameSlot;
         changed = false;
+        beforeImage = null;
         inPlace = entry != 0 && KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES);
         collection = entry == 0
                 ? packed.create(type)
@@ -72,17 +77,13 @@ final class CollectionEditor {
         return collection.count() - collection.countExpired(now);
     }
 
-    /**
-     * Returns the collection for a mutation. Before the first in-place change, open shard snapshots get the chance to
-     * save the entry.
-     */
-    private EncodedCollection prepareChange() {
+    /** Precedes each mutation. Before the first in-place change, open snapshots and the journal can save the entry. */
+    private void prepareChange() {
         if (!changed && inPlace) {
             keys.pages.drainPendingReleases();
-            keys.beforeTreesChange(hash, slot);
+            beforeImage = keys.beforeTreesChange(hash, slot);
         }
         changed = true;
-        return collection;
     }
 
     /** Copies the content of another entry. The edited collection must be empty. */
@@ -117,22 +118,40 @@ final class CollectionEditor {
             // Repeats the search to position the tree cursor.
             var _ = trees.find(element);
         }
-        prepareChange().put(element, memberExists);
+        prepareChange();
+        if (beforeImage != null && memberExists) {
+            beforeImage.saveMember(trees);
+        } else if (beforeImage != null) {
+            beforeImage.saveAbsenceOf(trees, element);
+        }
+        collection.put(element, memberExists);
     }
 
     void putAt(long rank, CollectionElement element, boolean replaces) {
         if (collection == packed && !packed.canHold(element, replaces)) {
             convertToTrees();
         }
-        prepareChange().putAt(rank, element, replaces);
+        prepareChange();
+        if (beforeImage != null) {
+            beforeImage.saveRank(trees, rank, replaces);
+        }
+        collection.putAt(rank, element, replaces);
     }
 
     void removeFound() {
-        prepareChange().removeFound();
+        prepareChange();
+        if (beforeImage != null) {
+            beforeImage.saveMember(trees);
+        }
+        collection.removeFound();
     }
 
     long removeExpired(long now, long countMax) {
-        return prepareChange().removeExpired(now, countMax);
+        prepareChange();
+        if (beforeImage != null) {
+            beforeImage.retainRoots(trees);
+        }
+        return collection.removeExpired(now, countMax);
     }
 
     /**
@@ -140,7 +159,11 @@ final class CollectionEditor {
      * tree is then rebuilt or cleaned up lazily.
      */
     void removeRange(long from, long count) {
-        long remaining = prepareChange().count() - count;
+        prepareChange();
+        if (beforeImage != null) {
+            beforeImage.saveRange(trees, from, count);
+        }
+        long remaining = collection.count() - count;
         if (collection != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
             collection.removeRange(from, count);
         } else if (remaining <= Math.min(count, REBUILD_MEMBERS_MAX)) {
@@ -170,6 +193,9 @@ final class CollectionEditor {
 
     /** Stores the collection in its entry. If the size is 0, the key is removed. */
     void store(long size, long version, long deadline, long now) {
+        if (beforeImage != null && !beforeImage.hasRoots()) {
+            keys.undo.markPartlySaved(version);
+        }
         if (size > 0 || collection == trees) {
             // Trees are stored even before a removal, so that the entry has the current roots to release.
             ValuePatch value = collection == trees
@@ -177,9 +203,8 @@ final class CollectionEditor {
                     : packed.toValuePatch(valuePatch);
             var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
         }
-        long emptiedSlot = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);
-        if (emptiedSlot != 0) {
-            keys.remove(hash, emptiedSlot);
+        if (size <= 0) {
+            keys.removeIfPresent(hash, key, keyLength);
         }
     }
 }

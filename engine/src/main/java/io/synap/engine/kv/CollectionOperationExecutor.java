@@ -186,7 +186,7 @@ public final class CollectionOperationExecutor {
             outcome.markApplied(size == 0 ? 0 : version);
             if (type == ValueType.SORTED_SET) {
                 // Frees more leftovers than members were added, so that the cleanup keeps up with writes.
-                var _ = editor.lazyDeleter.remove(
+                editor.lazyDeleter.removeAfterWrite(
                         verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * addedOrRemovedCount : 0);
             }
         }

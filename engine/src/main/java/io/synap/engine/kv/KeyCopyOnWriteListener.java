@@ -15,4 +15,10 @@ public interface KeyCopyOnWriteListener {
      * key space.
      */
     void onDetached(LazyFreedKeySpace old, long bytes);
+
+    /** Called when a rollback has undone the flush of {@link #onDetached}. */
+    void onReattached();
+
+    /** Called when a rollback has restored an entry with its old version, after {@link #beforeChange} for it. */
+    void onRestored(long segment, long entry);
 }

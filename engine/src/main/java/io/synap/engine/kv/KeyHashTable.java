@@ -43,6 +43,7 @@ public final class KeyHashTable {
         this.seed = other.seed;
         this.directory = other.directory;
         this.depth = other.depth;
+        this.hasPendingMerges = other.hasPendingMerges;
     }
 
     public long seed() {
@@ -137,6 +138,14 @@ public final class KeyHashTable {
         hasPendingMerges = false;
         nextMergeHash = 0;
         directory = new long[] {HashTableSegment.create(slab, 0, 0)};
+    }
+
+    /** Continues with the segments of a {@link #frozenView}. Called after the slab has reattached their blocks. */
+    void reattach(KeyHashTable view) {
+        directory = view.directory;
+        depth = view.depth;
+        hasPendingMerges = view.hasPendingMerges;
+        nextMergeHash = 0;
     }
 
     private void split(long segment) {

@@ -1,6 +1,8 @@
 package io.synap.engine.kv;
 
+import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
@@ -8,6 +10,7 @@ import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.MixedPageHeap;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -27,10 +30,17 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Every change goes through {@link #store}, {@link #remove} or {@link #clear}. Each first lets the open images save
- * what they have not read yet. Reads hide an expired entry, but only an operation removes it. {@link #reclaimMemory}
- * moves entries, so an entry's address must not be kept after the lock is released.
+ * what they have not read yet, and lets the {@link KeyUndoRecorder} save the key if the undo journal is open. Reads
+ * hide an expired entry, but only an operation removes it. {@link #reclaimMemory} moves entries, so an entry's address
+ * must not be kept after the lock is released.
  */
 public final class KeySpace {
+    /** A listener for the keys that a rollback restores and that clients may wait for. */
+    @FunctionalInterface
+    public interface RestoreListener {
+        void restored(KeySpace keys, DataTypeStore.Kind kind, byte[] name);
+    }
+
     private static final int LARGE_VALUES_PER_RECLAIM = 16;
     private static final int PIECES_ADDRESS_BYTES = 8;
 
@@ -54,7 +64,11 @@ public final class KeySpace {
     /** The shard images (point-in-time snapshots) that are still reading this key space. */
     public final OpenShardImages images = new OpenShardImages();
 
-    private final SlabAllocator entrySlab;
+    final UndoJournal journal;
+    final KeyUndoRecorder undo;
+    final SlabAllocator entrySlab;
+
+    private final RestoreListener restoreListener;
     private final SlabAllocator segmentSlab;
     private final SlabAllocator deadlineSlab;
     /** Flushed content that is not freed yet. */
@@ -64,7 +78,15 @@ public final class KeySpace {
     /** The number of collections that are stored in B-trees. */
     private long treeCollectionCount;
 
-    public KeySpace(MixedPageHeap heap, long hashSeed, LruLfuClock accessClock) {
+    /** The number of flushes that were not rolled back. A flush takes all blocks of {@link #entrySlab} with it. */
+    long flushCount;
+
+    public KeySpace(
+            MixedPageHeap heap,
+            long hashSeed,
+            LruLfuClock accessClock,
+            UndoJournal journal,
+            RestoreListener restoreListener) {
         this.entrySlab = new SlabAllocator(heap);
         this.segmentSlab = new SlabAllocator(heap);
         this.deadlineSlab = new SlabAllocator(heap);
@@ -74,6 +96,9 @@ public final class KeySpace {
         this.fieldDeadlines = new OrderedIndex(deadlineSlab);
         this.pages = new BTreePageAllocator(heap);
         this.accessClock = accessClock;
+        this.journal = journal;
+        this.restoreListener = restoreListener;
+        this.undo = new KeyUndoRecorder(this, journal);
     }
 
     public CollectionOperationExecutor collectionExecutor() {
@@ -88,9 +113,15 @@ public final class KeySpace {
         return Math.min(deadlines.firstMajor(), fieldDeadlines.firstMajor());
     }
 
-    /** Lets the open images save the entry in a slot before its trees change. {@link #store} must follow. */
-    public void beforeTreesChange(long hash, long slot) {
+    /**
+     * Lets the open images save the entry in a slot before its trees change. {@link #store} must follow.
+     *
+     * @return the journal entry that must save the changed items; null if none is needed
+     */
+    @Nullable
+    TreeBeforeImage beforeTreesChange(long hash, long slot) {
         images.beforeChange(table, hash, entryAt(slot));
+        return journal.isOpen() ? undo.beforeTreesChange(hash, entryAt(slot)) : null;
     }
 
     /** The entry of a key, or 0 if it is absent or expired. */
@@ -128,13 +159,14 @@ public final class KeySpace {
         return HashTableSegment.entry(RawMemory.getLong(slot));
     }
 
+    /** The part of {@link #slabBytes} that does not belong to indexes or to flushed content. */
+    public long entryAndValueSlabBytes() {
+        return entrySlab.pageBytes() + largeValues.slabBytes() + pages.slabBytes();
+    }
+
     /** The physical bytes of blocks, without the pieces of large values. */
     public long slabBytes() {
-        long bytes = entrySlab.pageBytes()
-                + segmentSlab.pageBytes()
-                + deadlineSlab.pageBytes()
-                + largeValues.slabBytes()
-                + pages.slabBytes();
+        long bytes = entryAndValueSlabBytes() + segmentSlab.pageBytes() + deadlineSlab.pageBytes();
         for (LazyFreedKeySpace old : flushedKeySpaces) {
             bytes += old.slabBytes();
         }
@@ -151,9 +183,12 @@ public final class KeySpace {
      */
     public long store(
             long hash, long slot, long key, int keyLength, long version, long deadline, ValuePatch patch, long now) {
-        // For B-trees that were edited in place, beforeTreesChange() has already notified the snapshots.
+        // For B-trees that were edited in place, beforeTreesChange() has already notified the snapshots and the journal.
+        boolean journalKeepsBlock = false;
         if (!patch.changedInPlace) {
-            images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
+            long old = slot == 0 ? 0 : entryAt(slot);
+            images.beforeChange(table, hash, old);
+            journalKeepsBlock = journal.isOpen() && undo.beforeStore(hash, old, key, keyLength, version, patch);
         }
         if (!flushedKeySpaces.isEmpty()) {
             // Free flushed content as new keys are stored, so that repeated filling and flushing uses bounded memory.
@@ -166,7 +201,7 @@ public final class KeySpace {
             long old = entryAt(slot);
             accessStats = accessClock.afterAccess(KeyValueEntry.accessStats(old), now);
             untrack(old, patch.base != 0 || patch.changedInPlace);
-            if (tryStoreInPlace(old, keyLength, version, deadline, patch, accessStats)) {
+            if (!journalKeepsBlock && tryStoreInPlace(old, keyLength, version, deadline, patch, accessStats)) {
                 return track(hash, old);
             }
         }
@@ -180,7 +215,7 @@ public final class KeySpace {
             if (patch.keepsLarge()) {
                 // The large value is unchanged and has passed to the replacement entry, so only the block is freed.
                 entrySlab.free(old);
-            } else {
+            } else if (!journalKeepsBlock) {
                 free(old);
             }
         }
@@ -191,10 +226,38 @@ public final class KeySpace {
     public void remove(long hash, long slot) {
         long entry = entryAt(slot);
         images.beforeChange(table, hash, entry);
+        boolean journalKeepsBlock = journal.isOpen() && undo.beforeRemove(hash, entry);
         untrack(entry, /* keepsTrees= */ false);
         // Segments may be merged only while no snapshot scans them.
         table.remove(hash, slot, images.isEmpty());
-        free(entry);
+        if (!journalKeepsBlock) {
+            free(entry);
+        }
+    }
+
+    /** Removes the entry of a key, if it has one. */
+    void removeIfPresent(long hash, long key, int keyLength) {
+        long slot = table.slotOf(hash, key, keyLength);
+        if (slot != 0) {
+            remove(hash, slot);
+        }
+    }
+
+    /** Makes a block of {@link #entrySlab} the entry of its key again, in a rollback. */
+    void restore(long hash, long entry) {
+        removeIfPresent(hash, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        table.insert(hash, track(hash, entry));
+        onRestored(hash, entry);
+    }
+
+    /** Tells the open images and the waiting clients that a rollback has restored an entry. */
+    void onRestored(long hash, long entry) {
+        images.onRestored(table, hash, entry);
+        ValueType type = KeyValueEntry.type(entry);
+        if (type == ValueType.LIST || type == ValueType.SORTED_SET) {
+            byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+            restoreListener.restored(this, DataTypeStore.Kind.KEY, name);
+        }
     }
 
     /**
@@ -204,8 +267,13 @@ public final class KeySpace {
         List<SlabAllocator> slabs = List.of(entrySlab.detachAll(), segmentSlab.detachAll(), deadlineSlab.detachAll());
         LazyFreedKeySpace old =
                 new LazyFreedKeySpace(table.frozenView(), largeValues, slabs, pages, treeCollectionCount);
-        images.detachAll(old, usedBytes.get());
-        flushedKeySpaces.add(old);
+        @Nullable KeyCopyOnWriteListener[] readers = images.detachAll(old, usedBytes.get());
+        if (journal.isOpen()) {
+            journal.add(new FlushedContent(old, readers));
+        } else {
+            flushedKeySpaces.add(old);
+        }
+        flushCount++;
         deadlines.clearWithoutFreeing();
         fieldDeadlines.clearWithoutFreeing();
         treeCollectionCount = 0;
@@ -255,8 +323,7 @@ public final class KeySpace {
         if (slot == 0) {
             return;
         }
-        int valueBytes = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
-        int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), valueBytes);
+        int bytes = KeyValueEntry.blockBytes(block);
         long entry = entrySlab.allocateExact(bytes);
         RawMemory.copy(block, entry, bytes);
         RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
@@ -309,6 +376,8 @@ public final class KeySpace {
             if (valueLength > patch.baseLength()) {
                 value = largeValues.extend(value, valueLength);
                 KeyValueEntry.setLargeValueAddress(entry, value);
+            } else if (valueLength < KeyValueEntry.valueLength(entry)) {
+                largeValues.truncate(value, valueLength);
             }
             zeroGap(value, patch);
             LargeValueAllocator.write(value, patch.offset, patch.length, patch.source);
@@ -464,5 +533,45 @@ public final class KeySpace {
             largeValues.disown(KeyValueEntry.largeValueAddress(entry));
         }
         entrySlab.free(entry);
+    }
+
+    /** The before-image of a flush: the detached content, which is not freed before the commit. */
+    private final class FlushedContent implements UndoJournal.Entry {
+        private final LazyFreedKeySpace content;
+        private final @Nullable KeyCopyOnWriteListener[] readers;
+        private final OrderedIndex oldDeadlines = deadlines.frozenView();
+        private final OrderedIndex oldFieldDeadlines = fieldDeadlines.frozenView();
+        private final long oldTreeCollectionCount = treeCollectionCount;
+        private final long oldKeyCount = keyCount.get();
+        private final long oldExpiringKeyCount = expiringKeyCount.get();
+        private final long oldUsedBytes = usedBytes.get();
+        private final long oldExpiringBytes = expiringBytes.get();
+
+        FlushedContent(LazyFreedKeySpace content, @Nullable KeyCopyOnWriteListener[] readers) {
+            this.content = content;
+            this.readers = readers;
+        }
+
+        /** The key space is empty, because the later entries of the journal have removed all new keys. */
+        @Override
+        public void rollBack() {
+            content.reattachTo(List.of(entrySlab, segmentSlab, deadlineSlab));
+            table.reattach(content.table);
+            deadlines.reattach(oldDeadlines);
+            fieldDeadlines.reattach(oldFieldDeadlines);
+            images.reattachAll(readers);
+            treeCollectionCount = oldTreeCollectionCount;
+            keyCount.add(oldKeyCount);
+            expiringKeyCount.add(oldExpiringKeyCount);
+            usedBytes.add(oldUsedBytes);
+            expiringBytes.add(oldExpiringBytes);
+            flushCount--;
+            restoreListener.restored(KeySpace.this, DataTypeStore.Kind.DATABASES, new byte[0]);
+        }
+
+        @Override
+        public void commit() {
+            flushedKeySpaces.add(content);
+        }
     }
 }

@@ -250,6 +250,11 @@ public final class KeyValueEntry {
         RawMemory.putLong(value(entry), pieces);
     }
 
+    /** The used size of an entry's block. */
+    static int blockBytes(long entry) {
+        return blockBytes(keyLength(entry), hasDeadline(entry), isLarge(entry) ? ADDRESS_BYTES : valueLength(entry));
+    }
+
     /** The size of a block with this content; a large value counts as the 8 bytes of its address. */
     static int blockBytes(int keyLength, boolean hasDeadline, int contentBytes) {
         return HEADER_BYTES + (hasDeadline ? 8 : 0) + keyLength + contentBytes;

@@ -51,6 +51,14 @@ public final class LazyFreedKeySpace {
         readers--;
     }
 
+    /** Returns the blocks and large values to the allocators that they were detached from. None may be freed yet. */
+    void reattachTo(List<SlabAllocator> origins) {
+        for (int i = 0; i < origins.size(); i++) {
+            origins.get(i).reattach(slabs.get(i));
+        }
+        largeValues.reattachOwnedValues(largeValueHead);
+    }
+
     boolean hasReaders() {
         return readers > 0;
     }

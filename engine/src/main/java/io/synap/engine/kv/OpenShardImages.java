@@ -58,14 +58,37 @@ public final class OpenShardImages {
 
     /**
      * Unregisters all images after a flush has detached the keys, of this size in bytes. The images continue to read
-     * from the detached key space.
+     * from the detached key space. Returns them by slot, for {@link #reattachAll}.
      */
-    void detachAll(LazyFreedKeySpace detached, long bytes) {
+    @Nullable
+    KeyCopyOnWriteListener[] detachAll(LazyFreedKeySpace detached, long bytes) {
+        @Nullable KeyCopyOnWriteListener[] images = listeners.clone();
         for (int slot = 0; slot < listeners.length; slot++) {
             KeyCopyOnWriteListener image = listeners[slot];
             if (image != null) {
                 remove(slot);
                 image.onDetached(detached, bytes);
+            }
+        }
+        return images;
+    }
+
+    /** Undoes {@link #detachAll}. No image may have been opened or closed since then. */
+    void reattachAll(@Nullable KeyCopyOnWriteListener[] images) {
+        for (int slot = 0; slot < images.length; slot++) {
+            KeyCopyOnWriteListener image = images[slot];
+            if (image != null) {
+                add(image, slot);
+                image.onReattached();
+            }
+        }
+    }
+
+    /** Must be called after a rollback has restored the entry of a key with this hash. */
+    void onRestored(KeyHashTable table, long hash, long entry) {
+        for (KeyCopyOnWriteListener image : listeners) {
+            if (image != null) {
+                image.onRestored(table.segment(hash), entry);
             }
         }
     }

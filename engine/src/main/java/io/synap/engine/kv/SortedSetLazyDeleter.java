@@ -1,5 +1,6 @@
 package io.synap.engine.kv;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.ValueType;
@@ -54,6 +55,31 @@ final class SortedSetLazyDeleter {
     void add(long name, int nameLength, long root, long from, long count) {
         BTreePageAllocator.retain(root);
         ranges.add(new Range(RawMemory.toArray(name, nameLength), root, from, count));
+        if (keys.journal.isOpen()) {
+            keys.journal.add(() -> keys.pages.release(ranges.removeLast().root));
+        }
+    }
+
+    /**
+     * Like {@link #remove}, but waits for the commit if the undo journal is open. A rollback can restore trees that
+     * still have the leftovers of the pending ranges.
+     */
+    void removeAfterWrite(long limit) {
+        if (!keys.journal.isOpen()) {
+            var _ = remove(limit);
+        } else if (!ranges.isEmpty()) {
+            keys.journal.add(new UndoJournal.Entry() {
+                @Override
+                public void rollBack() {
+                    // Nothing was deleted yet.
+                }
+
+                @Override
+                public void commit() {
+                    var _ = remove(limit);
+                }
+            });
+        }
     }
 
     /**

@@ -52,14 +52,20 @@ public final class ValuePatch {
         return this;
     }
 
-    /** The length of the base, which is always used completely. */
+    /** Uses only the start of the base. */
+    ValuePatch truncatingBase(int newBaseLength) {
+        baseLength = newBaseLength;
+        return this;
+    }
+
+    /** The length of the part of the base that is used. */
     int baseLength() {
         return baseLength;
     }
 
     /** Whether the patch leaves a large value unchanged, so that its chunks can be reused. */
     boolean keepsLarge() {
-        return base != 0 && length == 0 && KeyValueEntry.isLarge(base);
+        return base != 0 && length == 0 && KeyValueEntry.isLarge(base) && baseLength == KeyValueEntry.valueLength(base);
     }
 
     int totalLength() {

@@ -103,6 +103,29 @@ public final class LargeValueAllocator {
         return extended;
     }
 
+    /** Shortens an unshared value to a length above 0, and frees the chunks after it. */
+    public void truncate(long value, int length) {
+        int chunks = chunkCount(length);
+        int oldTailBytes = chunkBytes(length(value), chunks - 1);
+        int tailBytes = chunkBytes(length, chunks - 1);
+        var _ = freeChunks(value, chunkCount(length(value)) - chunks);
+        // The length alone tells whether the last chunk is a page or a slab block.
+        if (oldTailBytes > TAIL_BLOCK_BYTES_MAX && tailBytes <= TAIL_BLOCK_BYTES_MAX) {
+            long slot = chunkSlot(value, chunks - 1);
+            long page = RawMemory.getLong(slot);
+            RawMemory.putLong(slot, allocateChunk(tailBytes));
+            RawMemory.copy(page, RawMemory.getLong(slot), tailBytes);
+            freeChunk(page, oldTailBytes);
+        }
+        RawMemory.putInt(value + LENGTH_OFFSET, length);
+    }
+
+    /** Undoes {@link #disown}: a reference from {@link #retain} becomes that of the value's entry. */
+    public void reown(long value) {
+        linkOwned(value);
+        var _ = pool.retainedBytes.addAndGet(-length(value));
+    }
+
     /** Drops the reference that the value's entry holds. */
     public void disown(long value) {
         unlinkOwned(value);
@@ -115,6 +138,11 @@ public final class LargeValueAllocator {
         long listHead = ownedHead;
         ownedHead = 0;
         return listHead;
+    }
+
+    /** Undoes {@link #detachOwnedValues}. No value may belong to an entry at present. */
+    public void reattachOwnedValues(long listHead) {
+        ownedHead = listHead;
     }
 
     /** Releases the first value of a chain, and returns the next one or 0. */
@@ -196,6 +224,19 @@ public final class LargeValueAllocator {
         }
     }
 
+    /** Copies a part of a value to the heap. */
+    public static byte[] toArray(long value, int from, int length) {
+        byte[] bytes = new byte[length];
+        int processedBytes = 0;
+        while (processedBytes < length) {
+            int offset = from + processedBytes;
+            int partBytes = Math.min(length - processedBytes, CHUNK_BYTES - offset % CHUNK_BYTES);
+            RawMemory.copy(address(value, offset), bytes, processedBytes, partBytes);
+            processedBytes += partBytes;
+        }
+        return bytes;
+    }
+
     public static void write(long value, int offset, int length, long source) {
         int processedBytes = 0;
         while (processedBytes < length) {
@@ -270,7 +311,7 @@ public final class LargeValueAllocator {
         long larger = allocateDescriptor(chunks);
         RawMemory.copy(chunkSlot(value, 0), chunkSlot(larger, 0), 8L * RawMemory.getInt(value + CHUNK_COUNT_OFFSET));
         unlinkOwned(value);
-        slab.free(value);
+        freeDescriptor(value);
         return larger;
     }
 

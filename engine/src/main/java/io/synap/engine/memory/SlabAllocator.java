@@ -225,20 +225,32 @@ public final class SlabAllocator {
             // Snapshots read the detached blocks, and the owner does not find them.
             tenant.blockOwner = null;
         }
-        taken.heap = heap;
-        taken.tenant = tenant;
+        moveBlocksTo(taken);
+        return taken;
+    }
+
+    /** Undoes {@link #detachAll}. All blocks that were allocated since then are freed. */
+    public void reattach(SlabAllocator detached) {
+        var _ = freePages(Integer.MAX_VALUE);
+        detached.moveBlocksTo(this);
+    }
+
+    private void moveBlocksTo(SlabAllocator empty) {
+        empty.heap = heap;
+        empty.tenant = tenant;
+        empty.listHeads = listHeads;
+        empty.pageCountByClass = pageCountByClass;
+        empty.sparsePageCountByClass = sparsePageCountByClass;
+        empty.pageCount = pageCount;
+        empty.evacuatingPage = evacuatingPage;
+        empty.evacuationOffset = evacuationOffset;
         heap = sharesHeap ? heap : null;
         tenant = null;
-        taken.listHeads = listHeads;
-        taken.pageCountByClass = pageCountByClass;
-        taken.sparsePageCountByClass = sparsePageCountByClass;
-        taken.pageCount = pageCount;
         listHeads = NO_LISTS;
         pageCountByClass = NO_PAGES;
         sparsePageCountByClass = NO_PAGES;
         pageCount = 0;
         evacuatingPage = 0;
-        return taken;
     }
 
     /** Frees the blocks of at most this many pages, and returns how much of the limit it used; 0 if the slab is empty. */

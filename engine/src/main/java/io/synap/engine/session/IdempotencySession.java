@@ -1,5 +1,6 @@
 package io.synap.engine.session;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
@@ -47,16 +48,16 @@ final class IdempotencySession extends CopyOnWriteUnit {
     @Nullable
     IdempotencySession newer;
 
-    IdempotencySession(long idHigh, long idLow, SlabAllocator slab) {
+    IdempotencySession(long idHigh, long idLow, SlabAllocator slab, UndoJournal journal) {
         this.idHigh = idHigh;
         this.idLow = idLow;
-        this.results = new IdempotentResultList(slab);
+        this.results = new IdempotentResultList(slab, journal);
     }
 
     /** Reads a session from an item of an image. */
-    static IdempotencySession read(byte[] id, OperationBodyReader body, SlabAllocator slab) {
+    static IdempotencySession read(byte[] id, OperationBodyReader body, SlabAllocator slab, UndoJournal journal) {
         IdempotencySessionId session = IdempotencySessionId.of(id);
-        IdempotencySession restored = new IdempotencySession(session.high(), session.low(), slab);
+        IdempotencySession restored = new IdempotencySession(session.high(), session.low(), slab, journal);
         restored.lastMillis = body.getLong();
         restored.lastSequence = body.getLong();
         restored.discardedUpTo = body.getLong();
@@ -74,6 +75,22 @@ final class IdempotencySession extends CopyOnWriteUnit {
             RawMemory.copy(result, restored.results.append(length), length);
         }
         return restored;
+    }
+
+    /** Returns a journal entry that restores the present fields. The result list adds its own entries. */
+    UndoJournal.Entry saveFields() {
+        long oldMillis = lastMillis;
+        long oldSequence = lastSequence;
+        long oldDiscardedUpTo = discardedUpTo;
+        long oldRequestNumber = highestRequestNumber;
+        int oldPart = highestPart;
+        return () -> {
+            lastMillis = oldMillis;
+            lastSequence = oldSequence;
+            discardedUpTo = oldDiscardedUpTo;
+            highestRequestNumber = oldRequestNumber;
+            highestPart = oldPart;
+        };
     }
 
     boolean hasId(long otherHigh, long otherLow) {

@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
@@ -57,6 +58,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     private static final int BATCH_BYTES_MAX = 0x10000 * IdempotentResult.HEAD_BYTES;
 
     private final CopyOnWriteUnitRegistry units;
+    private final UndoJournal journal;
     private final SlabAllocator slab;
     private final IdempotencySessionTable table;
     private final RecordingResultSink recorder = new RecordingResultSink();
@@ -82,6 +84,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     public IdempotencySessionStore(ShardResources resources) {
         units = resources.units();
+        journal = resources.journal();
         slab = new SlabAllocator(resources.pool());
         table = new IdempotencySessionTable(resources.hashSeed());
     }
@@ -205,10 +208,19 @@ public final class IdempotencySessionStore implements DataTypeStore {
         IdempotencySession session = currentSession;
         if (session == null) {
             session = new IdempotencySession(
-                    IdempotencyHeader.sessionIdHigh(operation), IdempotencyHeader.sessionIdLow(operation), slab);
+                    IdempotencyHeader.sessionIdHigh(operation),
+                    IdempotencyHeader.sessionIdLow(operation),
+                    slab,
+                    journal);
+            if (journal.isOpen()) {
+                saveAbsenceOf(session);
+            }
             add(session);
         } else {
             units.beforeChange(session);
+            if (journal.isOpen()) {
+                save(session);
+            }
             unlink(session);
         }
         long bytesBefore = session.usedBytes();
@@ -267,16 +279,54 @@ public final class IdempotencySessionStore implements DataTypeStore {
         usedBytes.add(session.usedBytes());
     }
 
+    /** Removes a session, but does not free its results. */
+    private void remove(IdempotencySession session) {
+        units.beforeChange(session);
+        units.remove(session);
+        unlink(session);
+        table.remove(session);
+        count.add(-1);
+        usedBytes.add(-session.usedBytes());
+    }
+
+    private void saveAbsenceOf(IdempotencySession session) {
+        long oldUsedBytes = usedBytes.get();
+        journal.add(() -> {
+            remove(session);
+            usedBytes.add(oldUsedBytes - usedBytes.get());
+        });
+    }
+
+    private void save(IdempotencySession session) {
+        long oldUsedBytes = usedBytes.get();
+        IdempotencySession older = session.older;
+        journal.add(session.saveFields());
+        journal.add(() -> {
+            unlink(session);
+            linkAfter(older, session);
+            usedBytes.add(oldUsedBytes - usedBytes.get());
+        });
+    }
+
     private void linkAsMostRecent(IdempotencySession session) {
-        IdempotencySession last = mostRecentlyUsed;
-        session.older = last;
-        session.newer = null;
-        if (last == null) {
+        linkAfter(mostRecentlyUsed, session);
+    }
+
+    /** Links a session after another one, or first if that is null. */
+    private void linkAfter(@Nullable IdempotencySession previous, IdempotencySession session) {
+        IdempotencySession next = previous == null ? leastRecentlyUsed : previous.newer;
+        session.older = previous;
+        session.newer = next;
+        if (previous == null) {
             leastRecentlyUsed = session;
         } else {
-            last.newer = session;
+            previous.newer = session;
         }
-        mostRecentlyUsed = session;
+        if (next == null) {
+            mostRecentlyUsed = session;
+        } else {
+            next.older = session;
+        }
     }
 
     private void unlink(IdempotencySession session) {
@@ -319,16 +369,35 @@ public final class IdempotencySessionStore implements DataTypeStore {
             if (first == null) {
                 break;
             }
-            units.beforeChange(first);
-            units.remove(first);
-            unlink(first);
-            table.remove(first);
-            count.add(-1);
-            usedBytes.add(-first.usedBytes());
-            first.results.clear();
+            remove(first);
+            if (journal.isOpen()) {
+                journal.add(new ExpiredSession(first));
+            } else {
+                first.results.clear();
+            }
             expired++;
         }
         return expired;
+    }
+
+    /** A session that has expired in a transaction. It keeps its results until the commit. */
+    private final class ExpiredSession implements UndoJournal.Entry {
+        private final IdempotencySession session;
+
+        ExpiredSession(IdempotencySession session) {
+            this.session = session;
+        }
+
+        @Override
+        public void rollBack() {
+            add(session);
+            linkAfter(null, session);
+        }
+
+        @Override
+        public void commit() {
+            session.results.clear();
+        }
     }
 
     @Override
@@ -337,7 +406,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         if (id.length != IdempotencySessionId.BYTES) {
             throw new IllegalStateException("a session id in a shard image has " + id.length + " bytes");
         }
-        IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().wrap(item), slab);
+        IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().wrap(item), slab, journal);
         if (table.find(session.idHigh, session.idLow) != null) {
             throw new IllegalStateException("a session occurs twice in a shard image");
         }

@@ -1,5 +1,6 @@
 package io.synap.engine.session;
 
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
@@ -30,6 +31,7 @@ final class IdempotentResultList {
     private static final int BLOCK_BYTES_MAX = 4_080;
 
     private final SlabAllocator slab;
+    private final UndoJournal journal;
     private long head;
     /** The offset of the first result in the first block. */
     private int firstOffset;
@@ -37,8 +39,9 @@ final class IdempotentResultList {
     private long tail;
     private int bytes;
 
-    IdempotentResultList(SlabAllocator slab) {
+    IdempotentResultList(SlabAllocator slab, UndoJournal journal) {
         this.slab = slab;
+        this.journal = journal;
     }
 
     /** The size of all results in bytes. */
@@ -57,6 +60,9 @@ final class IdempotentResultList {
 
     /** Adds a result of this length at the end, and writes its length. */
     long append(int length) {
+        if (journal.isOpen()) {
+            journal.add(() -> dropLast(length));
+        }
         if (tail != 0 && isEmpty() && filled(tail) + length > capacity(tail)) {
             clear();
         }
@@ -80,6 +86,10 @@ final class IdempotentResultList {
     /** Removes the first result; there must be one. */
     void dropFirst() {
         int length = RawMemory.getInt(first());
+        if (journal.isOpen()) {
+            byte[] result = RawMemory.toArray(first(), length);
+            journal.add(() -> prepend(result), length);
+        }
         bytes -= length;
         firstOffset += length;
         if (firstOffset < filled(head)) {
@@ -95,6 +105,45 @@ final class IdempotentResultList {
             tail = next == 0 ? 0 : tail;
         }
         firstOffset = HEADER_BYTES;
+    }
+
+    /** Undoes the {@link #append} of a result of this length. */
+    private void dropLast(int length) {
+        bytes -= length;
+        setFilled(tail, filled(tail) - length);
+        if (isEmpty()) {
+            clear();
+        } else if (filled(tail) == HEADER_BYTES) {
+            long previous = head;
+            while (RawMemory.getLong(previous) != tail) {
+                previous = RawMemory.getLong(previous);
+            }
+            slab.free(tail);
+            RawMemory.putLong(previous, 0);
+            tail = previous;
+        }
+    }
+
+    /** Undoes the {@link #dropFirst} of this result. */
+    private void prepend(byte[] result) {
+        if (isEmpty()) {
+            RawMemory.copy(result, 0, append(result.length), result.length);
+            return;
+        }
+        if (firstOffset - result.length < HEADER_BYTES) {
+            // Only the first block may start with a gap.
+            int remainingBytes = filled(head) - firstOffset;
+            RawMemory.copy(first(), head + HEADER_BYTES, remainingBytes);
+            setFilled(head, HEADER_BYTES + remainingBytes);
+            long block = newBlock(Math.max(BLOCK_BYTES_MIN, HEADER_BYTES + result.length));
+            RawMemory.putLong(block, head);
+            head = block;
+            firstOffset = capacity(block);
+            setFilled(block, firstOffset);
+        }
+        firstOffset -= result.length;
+        bytes += result.length;
+        RawMemory.copy(result, 0, first(), result.length);
     }
 
     /** The first result that matches the condition; 0 if there is none. */

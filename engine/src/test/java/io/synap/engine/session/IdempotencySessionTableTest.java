@@ -3,6 +3,7 @@ package io.synap.engine.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
+import io.synap.engine.family.UndoJournal;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ final class IdempotencySessionTableTest {
                     int id = random.nextInt(IDS);
                     IdempotencySession removed = model.remove(id);
                     if (removed == null) {
-                        IdempotencySession added = new IdempotencySession(1, id, slab);
+                        IdempotencySession added = new IdempotencySession(1, id, slab, new UndoJournal());
                         model.put(id, added);
                         table.add(added);
                     } else {
