@@ -8,6 +8,11 @@ import java.io.IOException;
  * Thread-safe.
  */
 public interface BrokerBenchClient {
+    /** Whether the client connects to the server's HTTP port instead of its main port. */
+    default boolean usesHttpPort() {
+        return false;
+    }
+
     /** Creates a durable queue or stream, which must not exist. By default the first message creates it. */
     default void create(int port, String name) throws IOException, InterruptedException {}
 

@@ -12,10 +12,11 @@ import java.nio.ByteBuffer;
  * Sends sequential gRPC calls to etcd, with a minimal HTTP/2 (RFC 9113) client. A library for gRPC would take its CPU
  * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
  */
-final class EtcdConnection extends KvBenchConnection {
+final class EtcdConnection extends KvBenchConnection implements TransactionBenchClient.Connection {
     private static final byte[] PREFACE = BenchRespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     private static final byte[] PUT_HEADERS = headers("Put");
     private static final byte[] RANGE_HEADERS = headers("Range");
+    private static final byte[] TXN_HEADERS = headers("Txn");
 
     // HTTP/2 frame types and flags.
     private static final int DATA = 0;
@@ -55,25 +56,48 @@ final class EtcdConnection extends KvBenchConnection {
     @Override
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            ByteArrayOutputStream request = new ByteArrayOutputStream();
-            // A Protobuf tag is (field number << 3 | wire type), and type 2 is length-delimited. In a PutRequest, field
-            // 1 is the key and field 2 the value.
-            request.write(1 << 3 | 2);
-            writeLengthPrefixed(request, requests.keyBytes(keys[i]));
-            request.write(2 << 3 | 2);
-            writeLengthPrefixed(request, requests.valueBytes(keys[i]));
-            var _ = call(PUT_HEADERS, request.toByteArray());
+            var _ = call(PUT_HEADERS, putRequest(keys[i]));
         }
+    }
+
+    private byte[] putRequest(long key) {
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        // In a PutRequest, field 1 is the key and field 2 the value.
+        request.writeBytes(field(1, requests.keyBytes(key)));
+        request.writeBytes(field(2, requests.valueBytes(key)));
+        return request.toByteArray();
+    }
+
+    @Override
+    public void setAllIfFirstIsAbsent(long firstKey, int count) throws IOException {
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        // Field 1 of a TxnRequest is a Compare, whose field 3 is the key. Its defaults require the version 0.
+        request.writeBytes(field(1, field(3, requests.keyBytes(firstKey))));
+        for (long key = firstKey; key < firstKey + count; key++) {
+            // Field 2 is a RequestOp that runs on success, whose field 2 is a PutRequest.
+            request.writeBytes(field(2, field(2, putRequest(key))));
+        }
+        ByteBuffer response = call(TXN_HEADERS, request.toByteArray());
+        // The "succeeded" field (2) follows the "header" field (tag, length, content), unless it is false.
+        int afterHeader = PREFIX_BYTES + 2 + response.get(PREFIX_BYTES + 1);
+        if (afterHeader == response.limit() || response.get(afterHeader) != 2 << 3) {
+            throw new MeasurementException("the condition of a transaction has failed");
+        }
+    }
+
+    /** Encodes a Protobuf field. Its tag is (field number &lt;&lt; 3 | wire type), and type 2 is length-delimited. */
+    private static byte[] field(int number, byte[] content) {
+        ByteArrayOutputStream field = new ByteArrayOutputStream();
+        field.write(number << 3 | 2);
+        writeLengthPrefixed(field, content);
+        return field.toByteArray();
     }
 
     /** Reads each key with one Range call, which is linearizable by default. */
     @Override
     public void get(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            ByteArrayOutputStream request = new ByteArrayOutputStream();
-            request.write(1 << 3 | 2);
-            writeLengthPrefixed(request, requests.keyBytes(keys[i]));
-            ByteBuffer response = call(RANGE_HEADERS, request.toByteArray());
+            ByteBuffer response = call(RANGE_HEADERS, field(1, requests.keyBytes(keys[i])));
             // The response ends with the value of the only key, and the two bytes of the "count" field.
             int valueStart = response.limit() - 2 - LoadRequestEncoder.VALUE_BYTES;
             byte[] value = new byte[LoadRequestEncoder.VALUE_BYTES];

@@ -132,6 +132,7 @@ final class PerformanceTargets {
             absolute("logs.export.json.throughput", 50),
             absolute("logs.export.heap", 1.5),
             ratio("cluster.set.etcd.throughput", 3),
+            ratio("cluster.transactions.etcd.throughput", 3),
             ratio("cluster.set.baseline-build.cpu", 0.7),
             ratio("cluster.set.start.baseline-build.cpu", 0.6),
             ratio("cluster.set.first-seconds.etcd.p50", 2),

@@ -319,6 +319,9 @@ public enum BenchmarkSuite {
           the last five windows, whichever is higher.
         - Hazelcast, if it is among the peers, is not durable: it acknowledges when two members have the value in
           memory. Each `IMap.set` goes to the key's owner.
+        - **transactions**: 50 connections to the leader each send a transaction, and wait for the reply. It requires that
+          a key is absent, and sets three new keys to 64 bytes. Synap is sent `transaction.run` over HTTP, and etcd Txn
+          over gRPC. The row fails unless the server has all keys.
         - **queue**: the row *durable* of [the queues](benchmarks-queue.md), with a quorum queue of three members. Synap
           commits each receive and each ack before it replies. RabbitMQ pushes messages, and does not confirm acks.
         - **failover**: the time from SIGKILL (*killed*) or SIGSTOP (*silent*) of the leader to the first committed

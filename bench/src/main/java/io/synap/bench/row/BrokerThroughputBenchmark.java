@@ -8,6 +8,7 @@ import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,6 +62,8 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
                 new Spec("read, batches of 100", "event", BenchPersistenceMode.EVERYSEC, 0, 8, 100, 200_000);
         public static final Spec SET =
                 new Spec("quorum SET, pipeline 1", "op", BenchPersistenceMode.EVERYSEC, 50, 0, 1, 0);
+        public static final Spec TRANSACTION =
+                new Spec("a condition and three writes", "txn", BenchPersistenceMode.EVERYSEC, 50, 0, 1, 0);
     }
 
     private final Spec spec;
@@ -122,7 +125,9 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
 
     BrokerDestination destination(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target) {
         String name = id.substring(id.indexOf('.') + 1) + '-' + target.id();
-        return new BrokerDestination(target.client(), env.server(target).port(), name);
+        BenchServer server = env.server(target);
+        int port = target.client().usesHttpPort() ? server.httpPort() : server.port();
+        return new BrokerDestination(target.client(), port, name);
     }
 
     BrokerLoadGenerator.Outcome runLoad(

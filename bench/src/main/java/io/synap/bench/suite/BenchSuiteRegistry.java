@@ -11,6 +11,7 @@ import io.synap.bench.broker.KvBenchConnection.Protocol;
 import io.synap.bench.broker.RedisListBenchClient;
 import io.synap.bench.broker.RespStreamBenchClient;
 import io.synap.bench.broker.SynapQueueBenchClient;
+import io.synap.bench.broker.TransactionBenchClient;
 import io.synap.bench.distance.DistanceGroupBenchmark;
 import io.synap.bench.distance.DistanceJoinBenchmark;
 import io.synap.bench.distance.DistanceKeyBenchmark;
@@ -531,7 +532,13 @@ public final class BenchSuiteRegistry {
         plan.peer("etcd", MEMBERS).ifPresent(targetAdder(failoverTargets, "etcd", KvFailoverClient.ETCD));
         plan.peer("nats", MEMBERS)
                 .ifPresent(targetAdder(failoverTargets, "NATS JetStream", new JetStreamFailoverClient("bench")));
+        List<BenchmarkTarget<BrokerBenchClient>> transactions =
+                plan.targets(new TransactionBenchClient(TransactionBenchClient.Protocol.SYNAP));
+        plan.peer("etcd", MEMBERS)
+                .ifPresent(targetAdder(
+                        transactions, "etcd", new TransactionBenchClient(TransactionBenchClient.Protocol.ETCD)));
         plan.add("set", new ClusterWriteBenchmark(keys))
+                .add("transactions", new BrokerThroughputBenchmark("cluster.transactions", Spec.TRANSACTION, transactions))
                 .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
                 .add("failover", new FailoverBenchmark(failoverTargets))
                 .add("kills", new LeaderKillBenchmark())
