@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedisImporter {
 
-    private static final int BATCH_KEYS_MAX = 1000;
+    /** The first batch is small, so that the first checkpoint is early. Batches then grow, because each waits for an fsync. */
+    private static final int FIRST_BATCH_KEYS = 1000;
+
+    private static final int BATCH_KEYS_MAX = 8000;
     private static final long BATCH_BYTES = 2 << 20;
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -205,7 +208,7 @@ final class RedisImporter {
         } catch (SynapClientException e) {
             checkpoint.skip(RedisImportTarget.refusalReason(e), key);
         }
-        if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
+        if (batch.size() >= Math.clamp(checkpoint.imported, FIRST_BATCH_KEYS, BATCH_KEYS_MAX) || batchBytes > BATCH_BYTES) {
             flush();
         }
     }
