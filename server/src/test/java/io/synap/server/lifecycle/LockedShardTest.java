@@ -135,14 +135,15 @@ class LockedShardTest {
     }
 
     @Test
-    void multiKeyDeleteRemovesUnlockedKeysFirstAndTheRestOnceTheirShardIsUnlocked() {
+    void longDeleteWaitsForItsLockedShardBeforeItRemovesAnyKey() {
         server.redis("MSET", "first", "1", "{held}second", "2");
         CompletableFuture<JsonNode> deletion;
-        try (var _ = new Hold(0)) {
-            String keys = "'first'," + "'absent',".repeat(ShardTransaction.ATOMIC_KEYS_MAX) + "'{held}second'";
+        try (var _ = new Hold(50_000)) {
+            String keys = "'first'," + "'absent',".repeat(1_500) + "'{held}second'";
             deletion = ask(("POST /api/v1/command {'command':'kv.mdel','payload':{'keys':[" + keys + "]}}")
                     .replace('\'', '"'));
-            Eventually.until(() -> server.redis("GET", "first") == null);
+            assertOthersAreServed();
+            assertThat(server.redis("GET", "first")).isEqualTo("1");
         }
         assertThat(deletion.join().toString()).contains("\"deleted\":2");
     }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * phases: keys, then rooms. A room's number is its slot in the shard's room index; slots can be empty.
  */
 public final class CrossShardKeyScanner {
+    /** A listing of a database with up to this many keys holds all shards at once. */
+    private static final int ATOMIC_KEYS_MAX = 1024;
+
     /** The number of low cursor bits that hold the shard index. */
     private static final int SHARD_BITS = 6;
 
@@ -154,7 +157,7 @@ public final class CrossShardKeyScanner {
         try {
             int database = access.database();
             long keys = node.engine().keyCount(database) + node.internalRooms().userRoomCount(database);
-            if (keys > ShardTransaction.ATOMIC_KEYS_MAX) {
+            if (keys > ATOMIC_KEYS_MAX) {
                 return false;
             }
             read.run();

@@ -83,6 +83,11 @@ public final class ShardBatchWriter {
         idempotencyStamper.checkSessionCapacity(shards, access);
     }
 
+    /** @throws SynapException LIMIT_REACHED if the log record of the current transaction cannot take these operations */
+    public void requireRecordCapacity(int operations, long bytes) {
+        access.transaction().requireRecordCapacity(operations, bytes);
+    }
+
     /** Prepares the operations, and checks that memory and disk have space for them. */
     public void admit(OperationBatch batch) {
         prepareOperations(batch);

@@ -48,9 +48,6 @@ public final class ShardTransaction {
     /** The set of all shards. */
     public static final long ALL_SHARDS = -1;
 
-    /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
-    public static final int ATOMIC_KEYS_MAX = 1024;
-
     public static final String UNDELIVERED_EVENTS_MESSAGE =
             "the command could remove events whose read was refused (pending_max, memory.max);"
                     + " acknowledge pending events first";

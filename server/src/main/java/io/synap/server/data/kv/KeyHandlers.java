@@ -83,10 +83,7 @@ final class KeyHandlers {
             return;
         }
         JsonNode keys = multiKey.validatedKeys(call);
-        // If there are too many keys to lock at once, touch them one by one.
-        if (!multiKey.tryRunAtomically(keys, /* writes= */ false, () -> touchAndReply(call, keys))) {
-            touchAndReply(call, keys);
-        }
+        multiKey.runAtomically(keys, /* writes= */ false, () -> touchAndReply(call, keys));
     }
 
     private void touchAndReply(CommandCall call, Iterable<JsonNode> keys) {

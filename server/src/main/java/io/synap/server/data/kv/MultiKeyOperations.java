@@ -14,7 +14,6 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.limit.RequestHeapBudget;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -22,12 +21,11 @@ import io.synap.server.core.value.ValueJsonCodec;
 import java.util.Map;
 
 /**
- * Implements MGET, MSET and multi-key deletion for the JSON and protobuf APIs. Reads and deletions of up to
- * {@link ShardTransaction#ATOMIC_KEYS_MAX} keys are atomic; larger ones run in time slices. Confined to one event loop.
+ * Implements MGET, MSET and multi-key deletion for the JSON and protobuf APIs. Each is atomic for any number of keys.
+ * Confined to one event loop.
  */
 final class MultiKeyOperations {
     private static final int OPERATION_OVERHEAD_BYTES = 96;
-    private static final int DELETIONS_PER_SLICE = 256;
     private static final int READS_PER_SLICE = 1024;
     private static final int READ_BYTES_PER_SLICE = 512 * 1024;
 
@@ -69,11 +67,8 @@ final class MultiKeyOperations {
         return keys;
     }
 
-    /** Runs work on keys while their shards are locked. Returns false, and runs nothing, if they are too many for that. */
-    boolean tryRunAtomically(JsonNode keys, boolean writes, Runnable work) {
-        if (keys.size() > ShardTransaction.ATOMIC_KEYS_MAX) {
-            return false;
-        }
+    /** Runs work on keys while their shards are locked. */
+    void runAtomically(JsonNode keys, boolean writes, Runnable work) {
         long shards = 0;
         long logBytes = 0;
         for (JsonNode key : keys) {
@@ -89,12 +84,12 @@ final class MultiKeyOperations {
             if (writes) {
                 // Run admission control for the client's idempotency session before any key is changed.
                 adapter.access().batches().admitSession(shards);
+                adapter.access().batches().requireRecordCapacity(keys.size(), logBytes);
             }
             work.run();
         } finally {
             adapter.access().commit(/* onlyReadKeys= */ !writes);
         }
-        return true;
     }
 
     /** Reads the keys into the open array of the reply, and ends the reply. */
@@ -102,9 +97,10 @@ final class MultiKeyOperations {
         SlicedReplyWriter slicedRead = slicedRead(keys, entryWriter);
         // Inside a transaction, defer() is already atomic, because the shards are locked, and it enforces the
         // transaction's own result limit.
-        if (adapter.access().isInTransaction()
-                || !tryRunAtomically(keys, /* writes= */ false, () -> writeAllSlices(slicedRead, call.out()))) {
+        if (adapter.access().isInTransaction()) {
             call.defer(slicedRead);
+        } else {
+            runAtomically(keys, /* writes= */ false, () -> writeAllSlices(slicedRead, call.out()));
         }
     }
 
@@ -163,39 +159,14 @@ final class MultiKeyOperations {
     /** Deletes the keys of a request, and replies with their number. */
     void deleteAndRespond(CommandCall call) {
         JsonNode keys = validatedKeys(call);
-        if (!tryRunAtomically(
-                keys,
-                /* writes= */ true,
-                () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
-            // Validate all key lengths first, so that an invalid request deletes nothing.
-            keys.forEach(adapter::readKey);
-            // Later commands of this connection must not overtake the deletion.
-            call.holdLaterCommands();
-            call.defer(slicedDeletion(keys, DELETIONS_PER_SLICE));
-        }
-    }
-
-    /** Deletes a limited number of keys in each time slice. If the log is full, it continues later. */
-    private SlicedReplyWriter slicedDeletion(JsonNode keys, int keysPerSlice) {
-        return new SlicedReplyWriter() {
-            private int nextKeyIndex;
-            private int deleted;
-
-            @Override
-            public boolean write(ResultEncoder out) {
-                int end = Math.min(keys.size(), nextKeyIndex + keysPerSlice);
-                while (nextKeyIndex < end) {
-                    adapter.readKey(keys.get(nextKeyIndex));
-                    deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
-                    nextKeyIndex++;
-                }
-                if (nextKeyIndex < keys.size()) {
-                    return false;
-                }
-                out.beginObject().name("deleted").number(deleted).endObject();
-                return true;
+        runAtomically(keys, /* writes= */ true, () -> {
+            int deleted = 0;
+            for (JsonNode key : keys) {
+                adapter.readKey(key);
+                deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
             }
-        };
+            call.out().beginObject().name("deleted").number(deleted).endObject();
+        });
     }
 
     /**

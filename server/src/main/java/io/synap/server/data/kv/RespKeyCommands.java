@@ -10,15 +10,14 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.kv.KeyMoveService.Kind;
 import io.synap.server.data.kv.KeyMoveService.MoveRequest;
 import io.synap.server.data.kv.KvService.MoveResult;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.ResumableCommand;
-import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.function.Consumer;
 
@@ -71,10 +70,8 @@ final class RespKeyCommands {
                 checkPermissionIfRoom(call, 1);
             }
             call.reply().integer(removed);
-        } else if (keyCount <= ShardTransaction.ATOMIC_KEYS_MAX) {
-            deleteAtomically(call, keyCount);
         } else {
-            deleteInSlices(call);
+            deleteAtomically(call, keyCount);
         }
     }
 
@@ -88,6 +85,7 @@ final class RespKeyCommands {
         accessor.begin(call.shardMaskOf(1, keyCount));
         try {
             checkMayDeleteRooms(call);
+            accessor.batches().requireRecordCapacity(keyCount, RespCommandEntry.logBytes(call.arguments()));
             // Deleting a room also involves its exclusive consumer groups, so lock their shards before the first write.
             // A transaction or script has already done so.
             if (!call.loop().atomicExecutor().isExecuting()
@@ -102,25 +100,6 @@ final class RespKeyCommands {
         } finally {
             accessor.commit();
         }
-    }
-
-    /**
-     * Deletes keys until the time slice ends or the log is full. Returning without a reply makes the command run again
-     * from the saved progress.
-     */
-    private void deleteInSlices(RespCommandContext call) {
-        SlicedCommandProgress progress = call.getOrCreateProgress();
-        if (progress.nextArgument() == 1) {
-            checkMayDeleteRooms(call);
-        }
-        while (progress.nextArgument() < call.count()) {
-            int keyIndex = progress.nextArgument();
-            if (call.postponeIfSliceOver(1) || !call.ensureLogSpaceOrPostpone(call.length(keyIndex))) {
-                return;
-            }
-            progress.addResults(deleteKeyAt(call, keyIndex) ? 1 : 0);
-        }
-        call.reply().integer(progress.total());
     }
 
     /** Checks that the client may delete the rooms among the keys, before anything is deleted. */
@@ -176,10 +155,8 @@ final class RespKeyCommands {
         int keyCount = call.count() - 1;
         if (keyCount == 1) {
             call.reply().integer(RespKeyReader.exists(call, 1, touches));
-        } else if (keyCount <= ShardTransaction.ATOMIC_KEYS_MAX) {
-            countAtomically(call, keyCount, touches);
         } else {
-            countInSlices(call, touches);
+            countAtomically(call, keyCount, touches);
         }
     }
 
@@ -194,17 +171,6 @@ final class RespKeyCommands {
         } finally {
             call.access().commit(/* onlyReadKeys= */ true);
         }
-    }
-
-    private static void countInSlices(RespCommandContext call, boolean touches) {
-        SlicedCommandProgress progress = call.getOrCreateProgress();
-        while (progress.nextArgument() < call.count()) {
-            if (call.postponeIfSliceOver(1)) {
-                return;
-            }
-            progress.addResults(RespKeyReader.exists(call, progress.nextArgument(), touches) ? 1 : 0);
-        }
-        call.reply().integer(progress.total());
     }
 
     private void rename(RespCommandContext call, boolean onlyIfAbsent) {

@@ -8,10 +8,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
-import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /**
@@ -62,56 +60,29 @@ final class RespStringCommands {
 
     private static void getAll(RespCommandContext call) {
         int keyCount = call.count() - 1;
-        if (keyCount > ShardTransaction.ATOMIC_KEYS_MAX) {
-            getAllInSlices(call);
-            return;
-        }
         call.reply().array(keyCount);
         ShardAccessor accessor = call.access();
         accessor.begin(call.shardMaskOf(1, keyCount));
         try {
             for (int i = 1; i <= keyCount; i++) {
-                writeValueOrNull(call, i, accessor.findLocked(call.checkedKeyAddress(i), call.length(i)), call.reply());
+                writeValueOrNull(call, i, accessor.findLocked(call.checkedKeyAddress(i), call.length(i)));
             }
         } finally {
             accessor.commit(/* onlyReadKeys= */ true);
         }
     }
 
-    /**
-     * Runs a large MGET non-atomically. Returning without a reply makes the command continue in the next time slice.
-     */
-    private static void getAllInSlices(RespCommandContext call) {
-        SlicedCommandProgress progress = call.getOrCreateProgress();
-        RespReplyEncoder values = progress.partialReply(call);
-        while (progress.nextArgument() < call.count()) {
-            if (call.postponeIfSliceOver(1)) {
-                return;
-            }
-            int argument = progress.nextArgument();
-            long entry = call.access().openEntry(call.checkedKeyAddress(argument), call.length(argument));
-            try {
-                writeValueOrNull(call, argument, entry, values);
-            } finally {
-                call.access().close();
-            }
-            progress.addResults(1);
-        }
-        call.reply().array(call.count() - 1);
-        call.reply().append(values);
-    }
-
     /** MGET replies with null for a key of another type. */
-    private static void writeValueOrNull(RespCommandContext call, int argument, long entry, RespReplyEncoder reply) {
+    private static void writeValueOrNull(RespCommandContext call, int argument, long entry) {
         long key = call.checkedKeyAddress(argument);
         int length = call.length(argument);
         if (entry == 0) {
             call.access().notifyKeyMiss(key, length);
         }
         if (entry == 0 || !KeyValueEntry.isString(entry)) {
-            reply.nullBulk();
+            call.reply().nullBulk();
         } else {
-            reply.value(entry, call.access().shard(HashSlots.shardOf(key, length)));
+            call.reply().value(entry, call.access().shard(HashSlots.shardOf(key, length)));
         }
     }
 

@@ -34,12 +34,6 @@ public final class SlicedCommandProgress {
         return nextArgument;
     }
 
-    /** Counts the results of one argument, and advances to the next argument. */
-    public void addResults(int results) {
-        nextArgument++;
-        total += results;
-    }
-
     /** Counts the results of several arguments, and advances past them. */
     public void addResults(int arguments, long results) {
         nextArgument += arguments;

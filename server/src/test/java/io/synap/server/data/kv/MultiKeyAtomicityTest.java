@@ -26,12 +26,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that multi-key commands are atomic across event loops and in the write-ahead log. In a command, ... stands for
- * 998 absent keys.
+ * 998 absent keys, and .... for 99,990.
  */
 @Timeout(120)
 final class MultiKeyAtomicityTest {
     private static final int EVENT_LOOPS = 4;
     private static final int READS = 25;
+    private static final int LONG_READS = 4;
 
     private static final String FILL =
             "MSET a 1 b 2;SADD s 1;SADD t 1 2;ZADD y 1 m;ZADD z 2 m;PFADD p 1;PFADD q 2;RPUSH l a b;"
@@ -48,7 +49,7 @@ final class MultiKeyAtomicityTest {
                 "resp.enabled=true",
                 "resp.port=0",
                 "logs.enabled=false",
-                "limits.command_batch_max=10000",
+                "limits.command_batch_max=100000",
                 "server.event_loops=" + EVENT_LOOPS);
         redis = connect();
     }
@@ -65,8 +66,9 @@ final class MultiKeyAtomicityTest {
 
     /** Sends a Redis command, or over HTTP a named command with its keys. */
     private static String call(RespClient client, String command) throws IOException {
-        List<String> words =
-                List.of(command.replace(" ...", " absent".repeat(998)).split(" ", -1));
+        List<String> words = List.of(command.replace(" ....", " absent".repeat(99_990))
+                .replace(" ...", " absent".repeat(998))
+                .split(" ", -1));
         String name = words.getFirst();
         if (!name.contains(".")) {
             return String.valueOf(client.call(words.toArray(String[]::new)));
@@ -103,6 +105,9 @@ final class MultiKeyAtomicityTest {
         kv.mget a ... b            | MSET a 1 b 1               | DEL a b
         kv.touch a ... b           | MSET a 1 b 1               | DEL a b
         redis.call EXISTS a ... b  | MSET a 1 b 1               | DEL a b
+        EXISTS a .... b            | MSET a 1 b 1               | DEL a b
+        MGET a .... b              | MSET a 1 b 1               | DEL a b
+        kv.mget a .... b           | MSET a 1 b 1               | DEL a b
         DBSIZE                     | MSET a 1 b 1               | DEL a b
         kv.dbsize                  | MSET a 1 b 1               | DEL a b
         KEYS *                     | MSET a 1 b 1               | DEL a b
@@ -122,9 +127,10 @@ final class MultiKeyAtomicityTest {
         String second = call(redis, read);
         assertThat(first).isNotEqualTo(second);
 
+        int reads = read.contains("....") ? LONG_READS : READS;
         Callable<Boolean> reader = () -> {
             try (RespClient client = connect()) {
-                for (int i = 0; i < READS; i++) {
+                for (int i = 0; i < reads; i++) {
                     assertThat(call(client, read)).isIn(first, second);
                 }
             }
@@ -148,6 +154,9 @@ final class MultiKeyAtomicityTest {
     @ValueSource(
             strings = {
                 "DEL a ... b",
+                "DEL a .... b",
+                "kv.mdel a .... b",
+                "redis.call UNLINK a .... b",
                 "UNLINK a u s v",
                 "kv.mdel a ... b",
                 "redis.call DEL a b",

@@ -3,6 +3,7 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
@@ -10,8 +11,8 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.mcp.McpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,15 +139,24 @@ final class DurabilityTest {
         try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true);
                 RawWebSocketClient writer = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient reader = RawWebSocketClient.open(server, "/ws")) {
-            for (String large : List.of("b", "c", "d")) {
-                server.send("PUT /api/v1/kv/" + large, "x".repeat(400_000));
+            // The listing begins with the shard of these keys, and its last slice reads only other shards.
+            String tag = IntStream.iterate(0, number -> number + 1)
+                    .mapToObj(number -> "{" + number + "}")
+                    .filter(each -> HashSlots.shardOf(each.getBytes(StandardCharsets.UTF_8)) == 0)
+                    .findFirst()
+                    .orElseThrow();
+            for (int batch = 0; batch < 12; batch++) {
+                String pairs = IntStream.range(100 * batch, 100 * (batch + 1))
+                        .mapToObj(number -> "'" + tag + number + "x".repeat(600) + "':'v'")
+                        .collect(Collectors.joining(","));
+                writer.command("kv.mset", "{'pairs':{" + pairs + "}}");
+                assertThat(writer.readText()).contains("'success':true");
             }
             syncs.hold();
             try {
-                writer.command("kv.set", "{'key':'a','value':'unsynced'}");
+                writer.command("kv.set", "{'key':'" + tag + "unsynced','value':'v'}");
                 Eventually.until(() -> kept.log().appended() > kept.log().synced());
-                String keys = "'a','b','c','d'" + ",'absent'".repeat(ShardTransaction.ATOMIC_KEYS_MAX);
-                reader.commands("kv.mget", "{'keys':[" + keys + "]}", "kv.get", "{'key':'absent'}");
+                reader.commands("kv.keys", "{}", "kv.get", "{'key':'absent'}");
                 assertThat(reader.readText()).contains("'request_id':'kv.get'");
             } finally {
                 syncs.release();

@@ -3,9 +3,12 @@ package io.synap.server.transport.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -17,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class LongCommandsTest {
     private static final int KEYS = 150_000;
+    private static final String ROOM = "events";
 
     private final RespTestServer server = RespTestServer.onOneLoop();
 
@@ -37,6 +41,35 @@ class LongCommandsTest {
         assertThat(client.reply()).isEqualTo("+OK\r\n");
     }
 
+    private static void addEvents(RawRespConnection client) throws IOException {
+        String script = "for i = 1, ARGV[1] do redis.call('XADD', KEYS[1], '1-' .. i, 'f', 'v') end return 1";
+        assertThat(client.call("EVAL", script, "1", ROOM, String.valueOf(KEYS))).isEqualTo(":1\r\n");
+    }
+
+    private static String removeEvents() {
+        return all("XDEL", KEYS + 1, i -> i == 0 ? ROOM : "1-" + i);
+    }
+
+    /** Returns the number of events that are left. */
+    private static long awaitFirstRemoval(RawRespConnection client) throws IOException {
+        long left;
+        do {
+            left = Long.parseLong(client.call("XLEN", ROOM).substring(1).strip());
+        } while (left == KEYS);
+        return left;
+    }
+
+    private static long eventCount(RespTestServer target) {
+        NativeByteString name = new NativeByteString().set(ROOM);
+        ShardAccessor access = target.node().newAccessor();
+        try {
+            return Objects.requireNonNull(access.openRoom(name.address(), name.length()))
+                    .length();
+        } finally {
+            access.close();
+        }
+    }
+
     @Test
     void clientNameAndLibraryInfoAreLimitedTo1024Bytes() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
@@ -49,46 +82,38 @@ class LongCommandsTest {
     }
 
     @Test
-    void largeUnlinkDoesNotBlockOtherClients() throws IOException {
+    void largeXdelDoesNotBlockOtherClients() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
-            setKeys(client);
-            client.send(all("UNLINK", KEYS + 1, i -> "key" + i) + "PING\r\n");
-            boolean midway = false;
-            String present;
-            do {
-                present = other.call("EXISTS", "key0", "key" + (KEYS - 1));
-                midway |= present.equals(":1\r\n");
-            } while (!present.equals(":0\r\n"));
-            assertThat(midway).isTrue();
+            addEvents(client);
+            client.send(removeEvents() + "PING\r\n");
+            assertThat(awaitFirstRemoval(other)).isPositive();
             assertThat(client.reply()).isEqualTo(":" + KEYS + "\r\n");
             assertThat(client.reply()).isEqualTo("+PONG\r\n");
         }
     }
 
     @Test
-    void largeUnlinkCompletesAfterClientDisconnects() throws IOException {
+    void largeXdelCompletesAfterClientDisconnects() throws IOException {
         try (RawRespConnection other = new RawRespConnection(server.port())) {
             try (RawRespConnection client = new RawRespConnection(server.port())) {
-                setKeys(client);
-                client.send(all("UNLINK", KEYS, i -> "key" + i));
-                while (other.call("EXISTS", "key0").equals(":1\r\n")) {
-                    // It has not started.
-                }
+                addEvents(client);
+                client.send(removeEvents());
+                var _ = awaitFirstRemoval(other);
             }
-            Eventually.until(() -> server.node().engine().keyCount() == 0);
+            Eventually.until(() -> eventCount(server) == 0);
             assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
         }
     }
 
     @Test
-    void largeUnlinkCompletesAfterBackpressuredClientDisconnects() throws IOException {
+    void largeXdelCompletesAfterBackpressuredClientDisconnects() throws IOException {
         String publish = RawRespConnection.encode(List.of("PUBLISH", "news", "m".repeat(1_000_000)));
         int last = publish.length() - 1;
         List<RawRespConnection> publishers = new ArrayList<>();
         try (RespTestServer strict = RespTestServer.waitingAt(0);
                 RawRespConnection other = new RawRespConnection(strict.port())) {
-            setKeys(other);
+            addEvents(other);
             for (int i = 0; i < 10; i++) {
                 publishers.add(new RawRespConnection(strict.port()));
                 publishers.getLast().send(publish.substring(0, last));
@@ -96,10 +121,8 @@ class LongCommandsTest {
             try (RawRespConnection client = new RawRespConnection(strict.port(), 4 * 1024)) {
                 assertThat(client.call("HELLO", "3")).startsWith("%");
                 assertThat(client.call("SUBSCRIBE", "news")).startsWith(">");
-                client.send(all("UNLINK", KEYS, i -> "key" + i));
-                while (other.call("EXISTS", "key0").equals(":1\r\n")) {
-                    // It has not started.
-                }
+                client.send(removeEvents());
+                var _ = awaitFirstRemoval(other);
                 for (RawRespConnection each : publishers) {
                     each.send(publish.substring(last));
                 }
@@ -109,30 +132,28 @@ class LongCommandsTest {
                 }
                 long before;
                 do {
-                    before = strict.node().engine().keyCount();
+                    before = eventCount(strict);
                     assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
                     assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
-                } while (strict.node().engine().keyCount() < before);
+                } while (eventCount(strict) < before);
                 assertThat(before).isPositive();
             }
-            Eventually.until(() -> strict.node().engine().keyCount() == 0);
+            Eventually.until(() -> eventCount(strict) == 0);
         }
     }
 
     @Test
-    void shutdownHaltsARunningUnlink() throws IOException {
+    void shutdownHaltsARunningXdel() throws IOException {
         try (RawRespConnection other = new RawRespConnection(server.port());
                 RawRespConnection client = new RawRespConnection(server.port())) {
-            setKeys(client);
-            client.send(all("UNLINK", KEYS, i -> "key" + i));
-            while (other.call("EXISTS", "key0").equals(":1\r\n")) {
-                // It has not started.
-            }
+            addEvents(client);
+            client.send(removeEvents());
+            var _ = awaitFirstRemoval(other);
             server.server().stop().toCompletionStage().toCompletableFuture().join();
-            long left = server.node().engine().keyCount();
+            long left = eventCount(server);
             assertThat(left).isPositive();
             server.stop();
-            assertThat(server.node().engine().keyCount()).isEqualTo(left);
+            assertThat(eventCount(server)).isEqualTo(left);
         }
     }
 

@@ -297,7 +297,7 @@ public final class RespStreamCommands {
                 readId(call, i, start);
             }
             // Advances past the room's name.
-            progress.addResults(0);
+            progress.addResults(1, 0);
         }
         while (progress.nextArgument() < call.count()) {
             int idCount = Math.min(call.count() - progress.nextArgument(), IDS_PER_STEP);

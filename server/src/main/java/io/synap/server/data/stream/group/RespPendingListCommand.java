@@ -5,7 +5,6 @@ import io.synap.engine.stream.PendingStreamEntry;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.oplog.StreamOperation.EventId;
-import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamReader;
@@ -18,6 +17,8 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
  * locks the shard briefly. Entries that change between two steps may be missing. Confined to one event loop.
  */
 final class RespPendingListCommand implements ResumableCommand {
+    private static final int ENTRIES_PER_STEP = 1024;
+
     private final RespStreamReader reader;
     private final StreamIdCodec start = new StreamIdCodec();
     private final StreamIdCodec end = new StreamIdCodec();
@@ -71,7 +72,7 @@ final class RespPendingListCommand implements ResumableCommand {
                     : group.visitPending(
                             consumerFilter,
                             from,
-                            ShardTransaction.ATOMIC_KEYS_MAX,
+                            ENTRIES_PER_STEP,
                             entryAddress -> visit(group, entryAddress, now));
         } finally {
             reader.close();
