@@ -6,7 +6,7 @@ public record ScriptsConfig(
         @Setting(
                 value = "30000",
                 range = "10..3600000",
-                about = "Script timeout in milliseconds; earlier writes of the script are not rolled back.")
+                about = "Script timeout in milliseconds; the writes of a script that reaches it are rolled back.")
         int timeMillisMax,
 
         @Setting(

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A miss is <em>late</em> if its transaction has already had an effect. A script is then suspended if possible, and
  * retries only that command. Otherwise the transaction is rolled back, and repeated after the load. The thread waits for
- * the disk only if that is impossible too: after an external effect, or if the events exceed the load limit.
+ * the disk only if that is impossible too: after an external effect, or in a script that was paused.
  */
 public final class HistoryReader {
     private final ShardAccessor access;
@@ -66,7 +66,7 @@ public final class HistoryReader {
     public void endScriptCommand() {
         suspendsOnLateMiss = false;
         // If the script can no longer restart, the command will not run again, so its ranges are no longer needed.
-        needsPreviousRanges &= !isLate() || isRepeatable();
+        needsPreviousRanges &= !isLate() || access.transaction.isRepeatable();
     }
 
     /** Whether the current command of a script is retried on its own after a miss, while the script is suspended. */
@@ -78,23 +78,14 @@ public final class HistoryReader {
         return access.transaction.hasEffects() || access.transaction.wasPaused;
     }
 
-    /** A transaction that has waited for the disk is not repeated, because it would wait again. */
-    private boolean isRepeatable() {
-        return access.transaction.isRepeatable() && !access.transaction.hasBlockedOnHistory;
-    }
-
     /** Decides whether the thread waits for these ranges. If so, it also waits for the command's further misses. */
     private boolean blocksOnMiss(List<HistoryFileRange> ranges) {
         if (!isLate()) {
             return false;
         }
         // A retried command needs all its ranges at once, but a waiting thread only needs one slice at a time.
-        if ((suspendsOnLateMiss || isRepeatable()) && createMiss(ranges).isWithinStoreLimits()) {
-            return false;
-        }
-        suspendsOnLateMiss = false;
-        access.transaction.hasBlockedOnHistory = true;
-        return true;
+        suspendsOnLateMiss = suspendsOnLateMiss && createMiss(ranges).isWithinStoreLimits();
+        return !suspendsOnLateMiss && !access.transaction.isRepeatable();
     }
 
     /**

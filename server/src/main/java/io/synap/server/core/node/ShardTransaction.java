@@ -99,9 +99,6 @@ public final class ShardTransaction {
     /** The time that the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
     long historyWaitNanos;
 
-    /** Whether the thread has read stream events from disk itself, instead of retrying after a load. */
-    boolean hasBlockedOnHistory;
-
     /** The first error that requires a rollback; null if there was none. */
     private @Nullable SynapException abortCause;
 
@@ -449,7 +446,6 @@ public final class ShardTransaction {
         wasPaused = false;
         hadDiskSpace = false;
         historyWaitNanos = 0;
-        hasBlockedOnHistory = false;
         abortCause = null;
         collectedMiss = null;
         collectedMissCount = 0;

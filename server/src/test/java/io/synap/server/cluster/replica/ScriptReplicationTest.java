@@ -31,13 +31,10 @@ class ScriptReplicationTest {
             primary.redis("FUNCTION", "LOAD", LIBRARY.replace("NAME", "first"));
             assertThat(replica.redis("FUNCTION", "LIST")).isEqualTo(List.of());
             replica.ask("POST /api/v1/replication/follow {\"address\":\"" + primary.address() + "\",\"replace\":true}");
-            // The limit can end the script before its write.
-            Eventually.until(() -> {
-                assertThat(primary.redis("EVAL", "redis.call('set', 'r', math.random()) while true do end", "0"))
-                        .asString()
-                        .contains("time limit");
-                return primary.redis("GET", "r") != null;
-            });
+            primary.redis("EVAL", "redis.call('set', 'r', math.random())", "0");
+            assertThat(primary.redis("EVAL", "redis.call('del', 'r') while true do end", "0"))
+                    .asString()
+                    .contains("time limit");
             random = primary.redis("GET", "r");
             replica.awaitCopyOf(primary);
             assertThat(replica.redis("FCALL", "first", "1", "r")).isNotNull().isEqualTo(random);

@@ -3,6 +3,7 @@ package io.synap.server.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
@@ -11,11 +12,13 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KvService;
 import java.nio.charset.StandardCharsets;
@@ -153,6 +156,66 @@ final class ShardTransactionTest {
                 })
                 .hasMessageContaining("memory");
         client.access.commit();
+    }
+
+    @Test
+    void rollbackRestoresShardsThatWereLockedAfterTheJournalWasOpened() {
+        client.add("a", 1);
+        RequestEffects effects = new RequestEffects();
+        client.access.bindEffects(effects);
+        client.access.beginCommand();
+        client.access.begin(shard("a"), true);
+        client.access.openJournal();
+        client.add("a", 10);
+        client.add("b", 10);
+        client.access.onCommit(() -> fail("a rollback drops the deferred actions"));
+
+        client.access.rollBack();
+
+        assertThat(client.access.transaction().hasWritten()).isFalse();
+        client.access.commit();
+        assertThat(client.access.hasChanged()).isFalse();
+        assertThat(effects.mayHaveChanged()).isFalse();
+        assertThat(List.of(client.add("a", 1), client.add("b", 1))).containsExactly(2L, 1L);
+    }
+
+    @Test
+    void reversibleTransactionReportsItsWritesAtTheCommitOfTheLevelThatOpenedTheJournal() {
+        RequestEffects effects = new RequestEffects();
+        List<Long> counted = new ArrayList<>();
+        client.access.bindEffects(effects);
+        client.access.begin(shard("a"));
+        client.access.openJournal();
+        client.access.begin(shard("a"));
+        client.access.openJournal();
+        client.access.onCommit(counted::add, client.add("a", 7));
+        client.access.commit();
+        assertThat(counted).isEmpty();
+        assertThat(effects.mayHaveChanged()).isFalse();
+
+        client.access.commit();
+
+        assertThat(counted).containsExactly(7L);
+        assertThat(effects.mayHaveChanged()).isTrue();
+    }
+
+    @Test
+    void retryFenceStaysInTheLogRecordAfterARollback() {
+        RequestAttempt retry = new RequestAttempt(new IdempotencySessionId(1, 2), 2);
+        client.access.lateAttempts().setFencedAttempt(retry);
+        client.access.begin(shard("a"), true);
+        client.access.openJournal();
+        client.add("a", 1);
+        client.add("b", 1);
+
+        client.access.rollBack();
+
+        assertThat(client.access.transaction().operationCount()).isEqualTo(2);
+        assertThat(client.access.transaction().writtenShards).isEqualTo(shard("a") | shard("b"));
+        client.access.commit();
+        assertThat(engine.keyCount()).isZero();
+        client.access.lateAttempts().setFencedAttempt(new RequestAttempt(retry.retryId(), 1));
+        assertThatThrownBy(() -> client.add("b", 1)).hasMessageContaining("a later attempt");
     }
 
     @Test

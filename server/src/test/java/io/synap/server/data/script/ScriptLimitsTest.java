@@ -93,6 +93,14 @@ class ScriptLimitsTest {
         assertThat(eval(script)).startsWith("-ERR Script exceeded the time limit of 30 ms (scripts.time_millis_max)");
     }
 
+    @Test
+    void scriptThatReachesTheTimeLimitIsRolledBack() throws IOException {
+        SERVER.scripts().setLimits(new ScriptLimits(100, LONG_MILLIS, BYTES));
+        assertThat(eval("while true do redis.call('set', KEYS[1], 1) for i = 1, 1e4 do end end"))
+                .contains("scripts.time_millis_max");
+        assertThat(client.call("EXISTS", KEY)).isEqualTo(":0\r\n");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -108,9 +116,9 @@ class ScriptLimitsTest {
                 "local t = {('x'):rep(1000)} for i = 1, 60 do t = {t, t} end return cjson.encode(t)",
                 "local t = {('x'):rep(1000)} for i = 1, 14 do t = {t, t, t, t} end return cmsgpack.pack(t)"
             })
-    void scriptExceedingMemoryLimitIsAbortedWithoutRollingBackItsEarlierWrite(String script) throws IOException {
+    void scriptExceedingMemoryLimitIsRolledBack(String script) throws IOException {
         assertThat(eval("redis.call('incr', KEYS[1]) " + script)).startsWith("-ERR Script exceeded the memory limit");
-        assertThat(client.call("GET", KEY)).isEqualTo("$1\r\n1\r\n");
+        assertThat(client.call("EXISTS", KEY)).isEqualTo(":0\r\n");
     }
 
     @ParameterizedTest
@@ -206,17 +214,14 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void memoryOfCoroutineInTimedOutScriptIsFreed() {
+    void memoryOfCoroutineInTimedOutScriptIsFreed() throws IOException {
         SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
-        Eventually.holds(() -> {
-            client.call("MULTI");
-            eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
-            eval(COLLECT + "return gcinfo() < 1000");
-            String replies = client.call("EXEC");
-            assertThat(replies).contains("scripts.loop_time_millis_max").doesNotEndWith("$-1\r\n");
-            // The limit can end the second script too.
-            return replies.endsWith(":1\r\n");
-        });
+        client.call("MULTI");
+        eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
+        assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max");
+
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, BYTES));
+        assertThat(eval(COLLECT + "return gcinfo() < 1000")).isEqualTo(":1\r\n");
     }
 
     @ParameterizedTest
@@ -342,17 +347,14 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void scriptInATransactionIsStoppedAtTheEventLoopTimeLimit() {
+    void scriptThatReachesTheEventLoopTimeLimitRollsBackItsTransaction() throws IOException {
         SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
-        // The limit can end the script before its write.
-        Eventually.holds(() -> {
-            client.call("MULTI");
-            eval("redis.call('incr', KEYS[1]) while true do end");
-            client.call("GET", KEY);
-            String replies = client.call("EXEC");
-            assertThat(replies).contains("scripts.loop_time_millis_max");
-            return replies.endsWith("$1\r\n1\r\n");
-        });
+        client.call("MULTI");
+        client.call("SET", OTHER_KEY, "1");
+        eval("redis.call('incr', KEYS[1]) while true do end");
+
+        assertThat(client.call("EXEC")).startsWith("-EXECABORT").contains("scripts.loop_time_millis_max");
+        assertThat(client.call("EXISTS", KEY, OTHER_KEY)).isEqualTo(":0\r\n");
     }
 
     @Test

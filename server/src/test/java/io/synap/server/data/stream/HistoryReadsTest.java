@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -94,14 +95,14 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void failedDiskReadAfterRenameStopsTheLaterWrites() throws IOException {
+    void failedDiskReadRollsBackAnEarlierRename() throws IOException {
         try (var _ = server.stall()) {
             server.store()
                     .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
-            assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
-                    .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
+            assertThat(error(queued("RENAME r s", "XRANGE s - +", "DEL s").call("EXEC")))
+                    .contains("EXECABORT", "HISTORYUNREADABLE");
         }
-        assertThat(server.call("XRANGE s - +")).isEqualTo(entries(0, EVENTS));
+        assertThat(server.call("XRANGE r - +")).isEqualTo(entries(0, EVENTS));
     }
 
     @Test
@@ -144,15 +145,16 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void diskReadErrorInScriptIsCatchableWithPcall() throws IOException {
+    void diskReadErrorRollsBackAScriptDespitePcall() throws IOException {
         String script = "redis.call('INCR', 'n') return {pcall(function() redis.CALL('XRANGE', 'r', '-', '+') return"
                 + " 'continued' end)}";
         try (var _ = server.stall()) {
             server.store()
                     .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
-            assertThat(server.eval(script.replace("CALL", "call"))).asString().startsWith("[null, HISTORYUNREADABLE");
-            assertThat(server.eval(script.replace("CALL", "pcall"))).isEqualTo(List.of(1L, "continued"));
+            assertThat(error(server.eval(script.replace("CALL", "call")))).startsWith("HISTORYUNREADABLE");
+            assertThat(error(server.eval(script.replace("CALL", "pcall")))).startsWith("HISTORYUNREADABLE");
         }
+        assertThat(server.call("GET n")).isNull();
     }
 
     @Test
@@ -246,9 +248,6 @@ class HistoryReadsTest extends SealedRoomFixture {
                         .as(read)
                         .asString()
                         .contains("EXECABORT", "HISTORYUNREADABLE");
-                assertThat(exec(read, "DEL r"))
-                        .as(read)
-                        .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
                 assertThat(server.ask("POST /transactions {'commands':[{'command':'kv.incr','payload':{'key':'n'}},"
                                         + "{'command':'redis.call','payload':{'args':['" + read.replace(" ", "','")
                                         + "']}}]}")
@@ -256,27 +255,33 @@ class HistoryReadsTest extends SealedRoomFixture {
                         .contains("HISTORY_UNREADABLE");
                 assertThat(server.call("GET n")).as(read).isNull();
             }
-            assertThat(exec("XRANGE r - +", "XRANGE other - +", "DEL r"))
-                    .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
+            assertThat(error(queued("XRANGE r - +", "XRANGE other - +", "DEL r").call("EXEC")))
+                    .contains("EXECABORT", "HISTORYUNREADABLE");
         }
         assertThat(server.call("XLEN r")).isEqualTo((long) EVENTS);
     }
 
     @Test
-    void scriptsFailFastAfterTheFirstTimeoutOnAHungDisk(@TempDir Path folder) throws IOException {
-        // A script cannot be suspended within a metamethod.
-        String script = "redis.call('INCR', 'n') return setmetatable({}, {__index = function()"
-                + " return redis.pcall('XRANGE', 'r', '1', '1') end}).events";
+    void transactionsThatCannotBeRepeatedFailFastAfterTheFirstTimeoutOnAHungDisk(@TempDir Path folder)
+            throws IOException {
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("r", EVENTS);
+            RespClient client = own.connect();
             try (var _ = own.stall()) {
                 for (long timeoutMillis : new long[] {1, 600_000}) {
                     own.node().history().setReadTimeoutMillis(timeoutMillis);
-                    assertThat(error(own.eval(script))).startsWith("HISTORYUNAVAILABLE");
+                    assertThat(error(readAfterExternalEffect(client))).contains("EXECABORT", "HISTORYUNAVAILABLE");
                 }
             }
-            Eventually.holds(() -> entries(0, 1).equals(own.eval(script)));
+            Eventually.holds(() -> List.of("OK", entries(0, 1)).equals(readAfterExternalEffect(client)));
         }
+    }
+
+    private static @Nullable Object readAfterExternalEffect(RespClient client) throws IOException {
+        client.call("MULTI");
+        client.call("CLIENT", "SETNAME", "name");
+        client.call("XRANGE", "r", "1", "1");
+        return client.call("EXEC");
     }
 
     @Test

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which sealed events a transaction loads before its first change, and the limit of that load. */
+/** Tests that a transaction is rolled back and repeated after it has missed sealed events, and the limit of their load. */
 class HistoryTransactionsTest extends SealedRoomFixture {
     private static final String READ = "XREADGROUP GROUP g c COUNT 100 STREAMS r ";
 
@@ -37,11 +37,35 @@ class HistoryTransactionsTest extends SealedRoomFixture {
     }
 
     @Test
-    void consecutiveGroupReadsAreLoadedBeforeTheFirstOne() throws IOException {
+    void consecutiveGroupReadsDeliverEachEventOnce() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("XGROUP CREATE empty g 0 MKSTREAM");
         assertThat(execWithoutBlocking(READ + ">", READ + "empty > >", READ + ">"))
                 .isEqualTo(List.of(batch(0), batch(100), batch(200)));
+    }
+
+    @Test
+    void transactionAndItsScriptAreRepeatedAfterAMissThatFollowsTheirWrites() throws IOException {
+        assertThat(execWithoutBlocking(
+                        "INCR n", "RENAME r s", "EVAL redis.call('INCR','n');return(redis.call('XRANGE','s','-','+')) 0"))
+                .isEqualTo(List.of(1L, "OK", entries(0, EVENTS)));
+        assertThat(server.call("GET n")).isEqualTo("2");
+    }
+
+    @Test
+    void repeatedTransactionStillChecksTheKeysThatItUnwatches() throws IOException {
+        RespClient client = server.connect();
+        client.call("WATCH", "n");
+        for (String command : List.of("MULTI", "XRANGE r - +", "UNWATCH")) {
+            client.call(command.split(" ", -1));
+        }
+        try (var stall = server.stall()) {
+            client.send("EXEC");
+            client.flush();
+            stall.awaitLoad();
+            server.call("INCR n");
+        }
+        assertThat(client.receive()).isNull();
     }
 
     @Test
@@ -56,7 +80,7 @@ class HistoryTransactionsTest extends SealedRoomFixture {
     }
 
     @Test
-    void loadLimitRefusesOnlyBeforeTheFirstChange(@TempDir Path folder) throws IOException {
+    void loadLimitRollsBackTheTransaction(@TempDir Path folder) throws IOException {
         int events = 1100;
         try (var own = new UncachedHistoryServer(
                 folder, "limits.transaction_bytes_max=256mb", "resp.buffers_bytes_max=512mb", "memory.max=1gb")) {
@@ -74,9 +98,8 @@ class HistoryTransactionsTest extends SealedRoomFixture {
                     .toArray(String[]::new);
             assertThat(list(exec(own, reads)).stream().filter(reply -> !(reply instanceof List)))
                     .isEmpty();
-            assertThat(list(list(exec(own, "RENAME big b", "XRANGE b - +")).getLast())
-                            .size())
-                    .isEqualTo(events);
+            assertThat(error(exec(own, "RENAME big b", "XRANGE b - +"))).contains("EXECABORT", "64 MiB");
+            assertThat(own.call("XLEN big")).isEqualTo((long) events);
         }
     }
 

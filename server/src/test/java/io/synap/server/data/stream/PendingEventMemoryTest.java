@@ -171,12 +171,13 @@ final class PendingEventMemoryTest {
     void afterXreadgroupFailsAtMaxmemoryTheSameTransactionMayAckButNotDeleteEntries() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
-        for (String command : List.of(
-                "MULTI", "XREADGROUP GROUP g c STREAMS room >", "XTRIM room MAXLEN 0", "DEL room", "XACK room g 1-1")) {
-            call(command);
+        for (String last : List.of("XTRIM room MAXLEN 0", "DEL room", "XACK room g 1-1")) {
+            call("MULTI");
+            call("XREADGROUP GROUP g c STREAMS room >");
+            call(last);
+            assertThat(call("EXEC")).contains("LIMITREACHED", last.startsWith("XACK") ? ", 1]" : "EXECABORT");
         }
 
-        assertThat(call("EXEC")).contains("LIMITREACHED").endsWith(", 1]");
         assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
     }
 

@@ -196,9 +196,8 @@ class UnifiedKeyspaceTest {
         call("XADD claimed 1-1 f v");
         call("XGROUP CREATE claimed g 0");
         call("XREADGROUP GROUP g old STREAMS claimed >");
-        String fill =
-                "local n = 0 repeat n = n + 1 until redis.pcall('XGROUP', 'CREATECONSUMER', KEYS[1], 'g', n) ~= 1";
-        redis.call("EVAL", fill, "1", "claimed");
+        String fill = "for n = 2, ARGV[1] do redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], 'g', n) end";
+        redis.call("EVAL", fill, "1", "claimed", String.valueOf(SharedGroupLimits.DEFAULT.consumersMax()));
 
         call("MULTI");
         call("XAUTOCLAIM claimed g other 0 0");
@@ -209,7 +208,7 @@ class UnifiedKeyspaceTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"direct", "script", "json"})
+    @ValueSource(strings = {"direct", "script"})
     void xackInTransactionRunsEvenIfPrecedingXreadgroupHitPendingLimit(String room) throws Exception {
         call("XADD " + room + " 1-1 f v");
         call("XADD " + room + " 2-1 f v");
@@ -218,24 +217,16 @@ class UnifiedKeyspaceTest {
         String ack = "XACK " + room + " g 1-1";
         call(read);
 
-        if (room.equals("json")) {
-            String step = "{\"command\":\"redis.call\",\"payload\":{\"args\":[\"%s\"]}}";
-            String steps = step.formatted(read.replace(" ", "\",\"")) + "," + step.formatted(ack.replace(" ", "\",\""));
-            assertThat(http("POST /transactions {\"commands\":[" + steps + "]}").toString())
-                    .contains("pending_max");
-        } else {
-            call("MULTI");
-            call((room.equals("script") ? "EVAL redis.call(unpack(ARGV)) 0 " : "") + read);
-            call(ack);
-            assertThat(call("EXEC")).contains("pending_max");
-        }
+        call("MULTI");
+        call((room.equals("script") ? "EVAL redis.call(unpack(ARGV)) 0 " : "") + read);
+        call(ack);
+        assertThat(call("EXEC")).contains("pending_max").doesNotContain("EXECABORT");
         assertThat(call(read)).contains("2-1");
     }
 
     @ParameterizedTest
-    @CsvSource({"XDEL kept 2-1, 0", "XADD kept MAXLEN 1 * f v, 1", "XADD kept MAXLEN 2 * f v, 0"})
-    void transactionCannotDeleteStreamEntriesAfterItsXreadgroupHitPendingLimit(String removal, String stillPending)
-            throws Exception {
+    @ValueSource(strings = {"XDEL kept 2-1", "XADD kept MAXLEN 1 * f v"})
+    void transactionCannotDeleteStreamEntriesAfterItsXreadgroupHitPendingLimit(String removal) throws Exception {
         call("XADD kept 1-1 f v");
         call("XADD kept 2-1 f v");
         http("PUT /streams/kept/groups/g {\"from\":\"first\",\"pending_max\":1}");
@@ -244,9 +235,13 @@ class UnifiedKeyspaceTest {
             call(command);
         }
 
-        assertThat(call("EXEC")).contains("pending_max");
+        assertThat(call("EXEC")).contains("EXECABORT", "pending_max");
         assertThat(call("XLEN kept")).isEqualTo("2");
-        assertThat(call("XACK kept g 1-1")).isEqualTo(stillPending);
+        for (String command : List.of("MULTI", read, "XACK kept g 1-1", "XADD kept MAXLEN 2 * f v")) {
+            call(command);
+        }
+        // The first acknowledgement was rolled back, and this trim keeps the undelivered event.
+        assertThat(call("EXEC")).contains("pending_max", ", 1, ").doesNotContain("EXECABORT");
         assertThat(call(read)).contains("2-1");
     }
 
@@ -421,15 +416,15 @@ class UnifiedKeyspaceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"XTRIM full MAXLEN 0, 2", "DEL full, 2", "XADD full MAXLEN 1 * f v, 3"})
-    void transactionCannotDeleteEventsThatItsXreadgroupSkippedBecauseOfPendingLimit(String removal, String length)
+    @ValueSource(strings = {"XTRIM full MAXLEN 0", "DEL full", "XADD full MAXLEN 1 * f v"})
+    void transactionCannotDeleteEventsThatItsXreadgroupSkippedBecauseOfPendingLimit(String removal)
             throws Exception {
         createFreeAndFullRooms();
         for (String command :
                 List.of("MULTI", "XREADGROUP GROUP g c STREAMS free full > >", "XACK full g 1-1", removal, "EXEC")) {
             call(command);
         }
-        assertThat(call("XLEN full")).isEqualTo(length);
+        assertThat(call("XLEN full")).isEqualTo("2");
     }
 
     @Test

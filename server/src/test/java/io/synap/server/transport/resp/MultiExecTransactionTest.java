@@ -177,7 +177,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void transactionSkipsLaterWritesOnceItsRepliesExceedTheSizeLimit() throws IOException {
+    void transactionIsRolledBackIfItsRepliesExceedTheSizeLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         settings -> RespTestServer.withLimits(settings, settings.limits(), 10, 0, 100_000));
                 RawRespConnection client = new RawRespConnection(server.port());
@@ -192,10 +192,10 @@ class MultiExecTransactionTest {
             assertThat(other.call("EXISTS", "first", "last")).isEqualTo(":2\r\n");
 
             server.node().setTransactionLimit(new TransactionSizeLimit(200_000));
-            assertThat(exec(client, "MGET" + " a".repeat(100), "DEL a"))
-                    .startsWith("*2\r\n-ERR the reply would exceed")
-                    .endsWith("-ERR not executed: the replies exceed limits.transaction_bytes_max\r\n");
-            assertThat(other.call("EXISTS", "a")).isEqualTo(":1\r\n");
+            assertThat(exec(client, "DEL first", "MGET" + " a".repeat(100), "DEL a"))
+                    .startsWith("-EXECABORT")
+                    .endsWith("the replies would exceed limits.transaction_bytes_max\r\n");
+            assertThat(other.call("EXISTS", "first", "a")).isEqualTo(":2\r\n");
         }
     }
 

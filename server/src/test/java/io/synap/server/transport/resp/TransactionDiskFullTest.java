@@ -91,7 +91,7 @@ final class TransactionDiskFullTest {
                 .startsWith("-MISCONF");
         assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending')", "0"))
                 .isEqualTo(":1\r\n");
-        assertThat(client.call("EVAL", "#!lua flags=allow-oom\nreturn redis.call('DEL', 'pending')", "0"))
+        assertThat(client.call("EVAL", "return redis.call('DEL', 'pending')", "0"))
                 .isEqualTo(":1\r\n");
     }
 
@@ -165,7 +165,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionOnAFullDiskAbortsBeforeItsLpopIfItAlsoContainsAScriptThatWrites() throws IOException {
+    void transactionOnAFullDiskRollsBackItsLpopIfItsScriptStoresData() throws IOException {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Transactions and scripts at {@code memory.max}: they do not stop halfway, and they exceed it by a bounded size. */
+/** Transactions and scripts at {@code memory.max}: they exceed it by a bounded size, or are rolled back. */
 @Timeout(60)
 final class TransactionMemoryTest {
     private static final int MIB = 1 << 20;
@@ -98,7 +98,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptIsRejectedBeforeItPopsAListElementWhenUsageIsFarAboveMaxmemory() throws IOException {
+    void scriptLosesNoPoppedElementFarAboveMaxmemoryAndCanStillDelete() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -107,9 +107,8 @@ final class TransactionMemoryTest {
         }
         assertThat(eval("return redis.call('LLEN', 'list') + #redis.call('KEYS', '[0-9]*')", ""))
                 .isEqualTo(":20\r\n");
-        assertThat(eval("return redis.call('DEL', '1')", "")).startsWith("-OOM");
-        assertThat(eval("#!lua flags=allow-oom\nreturn redis.call('DEL', '1')", ""))
-                .isEqualTo(":1\r\n");
+        assertThat(client.call("LLEN", "list")).isNotEqualTo(":0\r\n");
+        assertThat(eval("return redis.call('DEL', '1')", "")).isEqualTo(":1\r\n");
     }
 
     @Test
@@ -151,21 +150,14 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void smoveThatRunsOutOfMemoryInsideAScriptLosesNoSetMember() throws IOException {
-        eval("for i = 1, 400 do redis.call('SADD', 'from', ('m'):rep(i)) end", "");
+    void scriptCanCatchOomOnlyBeforeItsFirstWrite() throws IOException {
         client.call("SET", "first", "1");
         leaveFree(0);
 
-        assertThat(eval("""
-            redis.call('DEL', 'first')
-            local size, key = ARGV[1], 0
-            repeat
-              key = key + 1
-              if type(redis.pcall('SETRANGE', key, size, 'x')) == 'table' then size = math.floor(size / 2) end
-            until tonumber(size) < 100
-            for i = 400, 1, -1 do redis.pcall('SMOVE', 'from', 'to', ('m'):rep(i)) end
-            return redis.call('SCARD', 'from') + redis.call('SCARD', 'to')
-            """, 8 * MIB)).isEqualTo(":400\r\n");
+        assertThat(eval("return redis.pcall('SET', 'key', 1).err:sub(1, 3)", "")).isEqualTo("$3\r\nOOM\r\n");
+        assertThat(eval("redis.call('DEL', 'first') for i = 1, 9 do redis.pcall('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB))
+                .startsWith("-OOM");
+        assertThat(client.call("KEYS", "*")).isEqualTo("*1\r\n$5\r\nfirst\r\n");
     }
 
     @Test
@@ -219,15 +211,30 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptThatRunsOutOfMemoryHalfwayGetsAnErrorSayingItsEarlierWritesWereKept() throws IOException {
+    void scriptThatRunsOutOfMemoryHalfwayReturnsAllItsMemory() throws IOException {
         leaveFree(MIB);
+        long usedBefore = budget.usedBytes();
 
         assertThat(eval(
                         "redis.call('INCR', 'runs') for i = 1, 9 do redis.call('SETRANGE', i, ARGV[1], 'x') end",
                         8 * MIB))
                 .startsWith("-OOM")
-                .contains("earlier writes remain");
-        assertThat(client.call("EXISTS", "runs", "7", "9")).isEqualTo(":2\r\n");
+                .contains("overcommit limit");
+
+        assertThat(budget.usedBytes()).isEqualTo(usedBefore);
+        assertThat(client.call("INCR", "runs")).isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void rolledBackTransactionEvictsNoKey() throws IOException {
+        client.call("QCREATE", "full", "MAXLEN", "1");
+        client.call("QPUBLISH", "full", "first");
+        eval("for i = 1, 20 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 100_000);
+        budget.change(budget.usedBytes() + 10_000, EvictionPolicy.ALLKEYS_LRU);
+
+        assertThat(exec(client, "SETRANGE large 500000 x", "QPUBLISH full job")).contains("QUEUEFULL");
+
+        assertThat(client.call("DBSIZE")).isEqualTo(":20\r\n");
     }
 
     @Test

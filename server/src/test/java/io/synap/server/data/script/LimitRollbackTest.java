@@ -2,6 +2,8 @@ package io.synap.server.data.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
+import io.synap.protocol.HashSlots;
 import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.RespClient;
@@ -22,12 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a Synap-specific limit rejects a transaction before its first write. Each transaction begins by popping a
- * job.
- */
+/** A limit that only Synap has rolls back a transaction or script. Each of them begins by popping a job. */
 @Timeout(120)
-final class RefusalBeforeChangeTest {
+final class LimitRollbackTest {
     private static LogServerFixture server;
     private static RespClient redis;
 
@@ -66,12 +65,10 @@ final class RefusalBeforeChangeTest {
         }
     }
 
-    /** LONG stands for 70 KB, WIDE for 2 KB, MANY for 9,000 keys, and a command with # is repeated with eight numbers. */
+    /** LONG stands for 70 KB, WIDE for 2 KB, and a command with # is repeated with eight numbers. */
     private static List<String> expand(String commands) {
         String all = "LPOP jobs;"
-                + commands.replace("WIDE", "n".repeat(2000))
-                        .replace("LONG", "x".repeat(70_000))
-                        .replace(" MANY", " k".repeat(9000));
+                + commands.replace("WIDE", "n".repeat(2000)).replace("LONG", "x".repeat(70_000));
         return Stream.of(all.split(";", -1))
                 .flatMap(
                         each -> IntStream.range(0, each.contains("#") ? 8 : 1).mapToObj(n -> each.replace("#", "" + n)))
@@ -84,6 +81,29 @@ final class RefusalBeforeChangeTest {
             assertThat(redis.call(command.split(" ", -1))).isEqualTo("QUEUED");
         }
         return String.valueOf(redis.call("EXEC"));
+    }
+
+    /** Runs the commands in a script that tries to catch their errors. */
+    private static String script(String commands) throws IOException {
+        return eval(
+                "for _, command in ipairs(ARGV) do local words = {}"
+                        + " for word in command:gmatch('%S+') do words[#words + 1] = word end"
+                        + " pcall(redis.pcall, unpack(words)) end return 'finished'",
+                expand(commands).toArray(String[]::new));
+    }
+
+    private static List<Long> digests() {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .mapToObj(index -> {
+                    Shard shard = server.node().engine().shard(index);
+                    shard.lock();
+                    try {
+                        return shard.digest();
+                    } finally {
+                        shard.unlock();
+                    }
+                })
+                .toList();
     }
 
     private static String run(String commands) {
@@ -113,18 +133,25 @@ final class RefusalBeforeChangeTest {
         RENAME room WIDE               | at most 512 bytes
         XADD synap-audit * f job       | only the server writes
         COPY room copy                 | limits.groups_max
-        DEL MANY;DEL MANY;SET done 1   | limits.transaction_bytes_max
+        COPY large copy;DEL large      | limits.transaction_bytes_max
+        FLUSHALL;SET LONG job          | KEY_TOO_LARGE
+        QPURGE q;QPUBLISH q job#       | QUEUE_FULL
         """)
-    void exceededLimitAbortsTheWholeTransaction(String commands, String reason) throws IOException {
+    void exceededLimitLeavesNoChange(String commands, String reason) throws IOException {
+        List<Long> before = digests();
+
         assertThat(exec(commands)).contains("EXECABORT");
         assertThat(run(commands)).contains(reason);
-        assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
+        assertThat(script(commands)).startsWith("ErrorReply");
+
+        assertThat(digests()).isEqualTo(before);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"PUBLISH news LONG", "PUBLISH LONG job", "SPUBLISH room event LONG"})
     void oversizedPublishAbortsTheWholeTransaction(String command) throws IOException {
         assertThat(exec(command)).contains("EXECABORT");
+        assertThat(script(command)).startsWith("ErrorReply");
         assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
     }
 
@@ -150,8 +177,8 @@ final class RefusalBeforeChangeTest {
                 "QPUBLISH q job# DEDUP same",
                 "DEL large;APPEND large job",
                 "XGROUP DESTROY room g;XGROUP CREATE room second 0",
-                "DEL room;XGROUP CREATE room g 0 MKSTREAM;EVAL redis.call(unpack(ARGV)) 0 XGROUP CREATE b g 0 MKSTREAM",
-                "EVAL redis.call(unpack(ARGV)) 0 XADD room# * f job",
+                "DEL room;EVAL redis.call(unpack(ARGV)) 0 XGROUP CREATE b g 0 MKSTREAM",
+                "DEL large;SET done 1",
                 "SADD queues default;HSET job data LONG;LPUSH queue LONG;XADD results MAXLEN ~ 10 * f v;EXPIRE results"
                         + " 60",
                 "XADD another * f #"
@@ -180,13 +207,6 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void transactionContainingATopicPublishIsRejectedBeforeAnyCommandRuns() throws IOException {
-        assertThat(post("{'command':'list.lpop','payload':{'key':'jobs'}},{'command':'topic.publish','payload':{}}"))
-                .contains("cannot be part of a transaction");
-        assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
-    }
-
-    @Test
     void multiKeyDeleteRemovesNoKeyIfOneShardHasTooManyIdempotencySessions() throws IOException {
         String request = "{'command':'%s','payload':%s,'session':'%032x','number':1}";
         for (int session = 1; session <= 256; session++) {
@@ -206,14 +226,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void scriptCreatingStreamsExceedsMaxStreamCountOnlyByABoundedAmount() throws IOException {
-        assertThat(redis.call("EVAL", "for i = 1, 25 do redis.call('XADD', i, '*', 'f', 'v') end", "0"))
-                .asString()
-                .contains("there are 24 rooms");
-    }
-
-    @Test
-    void transactionSkipsFlushdbIfEarlierReadExceedsReplySizeLimit() throws IOException {
+    void transactionFlushesNothingIfAnEarlierReadExceedsReplySizeLimit() throws IOException {
         assertThat(post("{'command':'kv.get','payload':{'key':'large'}},"
                         + "{'command':'redis.call','payload':{'args':['EVAL','redis.call(ARGV[1])','0','FLUSHDB']}}"))
                 .contains("REPLY_TOO_LARGE");
@@ -221,16 +234,14 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void checkingLimitsBeforeExecDoesNotRunAnyCommandTwice() throws IOException {
-        try (RespClient subscriber = new RespClient(server.server().respPort())) {
-            subscriber.call("SUBSCRIBE", "news");
-            assertThat(exec("XADD large * f v;APPEND text ab;PUBLISH news once;SELECT 1;APPEND large a;SELECT 0"))
-                    .contains("WRONGTYPE")
-                    .endsWith(", 2, 1, OK, 1, OK]");
-            redis.call("PUBLISH", "news", "end");
-            assertThat(subscriber.receive()).asString().contains("once");
-            assertThat(subscriber.receive()).asString().contains("end");
-        }
+    void rolledBackAppendsAreNotCounted() throws IOException {
+        assertThat(exec("XADD uncounted * f v;QPUBLISH q job#")).contains("EXECABORT");
+        assertThat(script("XADD uncounted * f v;QPUBLISH q job#")).contains("QUEUEFULL");
+        assertThat(exec("XADD counted * f v;XADD other * f v;XADD counted * f v")).doesNotContain("ErrorReply");
+
+        assertThat(server.get("/metrics").text().lines().filter(line -> line.startsWith("synap_stream_events_total")))
+                .noneMatch(line -> line.contains("\"uncounted\""))
+                .anyMatch(line -> line.contains("\"counted\"") && line.matches(".* 2(\\.0)?"));
     }
 
     private static String eval(String script, String... arguments) throws IOException {
@@ -238,54 +249,39 @@ final class RefusalBeforeChangeTest {
                 .toArray(String[]::new)));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"'q'", "ARGV[1]"})
-    void scriptMovingListElementsIntoAFullQueueLosesNoElement(String queue) throws IOException {
-        String move = "return redis.call('QPUBLISH', " + queue + ", redis.call('LPOP', 'jobs'))";
-        redis.call("RPUSH", "jobs", "b", "c", "d");
-        assertThat(eval(move, "q")).containsOnlyDigits();
-        assertThat(eval(move, "q")).containsOnlyDigits();
-        for (int i = 0; i < 3; i++) {
-            assertThat(eval(move, "q")).contains("QUEUEFULL", "max_depth");
-        }
-        assertThat(redis.call("LRANGE", "jobs", "0", "-1")).isEqualTo(List.of("c", "d"));
+    @Test
+    void scriptMovingListElementsIntoAFullQueueLosesNoElement() throws IOException {
+        String move = "return redis.call('QPUBLISH', 'q', redis.call('LPOP', 'jobs'))";
+        redis.call("RPUSH", "jobs", "b", "c");
 
-        assertThat(eval(
-                        "redis.call('INCR', 'n') return redis.call('QRECEIVE', ARGV[1], 'c', 'COUNT', 9, 'NOACK')",
-                        "q"))
-                .contains("first", "job", " b,");
-        assertThat(eval(move, "q")).containsOnlyDigits();
+        assertThat(eval(move)).containsOnlyDigits();
+        assertThat(eval(move)).contains("QUEUEFULL");
+
+        assertThat(redis.call("LRANGE", "jobs", "0", "-1")).isEqualTo(List.of("b", "c"));
+        assertThat(redis.call("QLEN", "q")).isEqualTo(2L);
     }
 
     @Test
-    void scriptCanStillMoveMessagesOutOfAQueueThatItFilledBeyondMaxLength() throws IOException {
-        String move =
-                "redis.call('INCR', 'n') return redis.call('QPUBLISH', ARGV[2], redis.call('QRECEIVE', ARGV[1], 'c',"
-                        + " 'NOACK')[1][2])";
-        redis.call("QCREATE", "source");
-        redis.call("QPUBLISH", "source", "job");
-        redis.call("QPUBLISH", "q", "second");
-        assertThat(eval(move, "source", "q")).containsOnlyDigits();
-        assertThat(eval(move, "q", "source")).containsOnlyDigits();
+    void rolledBackReceiveLeavesItsMessageUndelivered() throws IOException {
+        assertThat(exec("QRECEIVE q c;QPUBLISH q a;QPUBLISH q b")).contains("EXECABORT", "QUEUEFULL");
+
+        // The second part of a receipt counts the deliveries.
+        assertThat(redis.call("QRECEIVE", "q", "c")).asString().containsPattern("\\d+-1, first");
     }
 
     @Test
-    void receiveAndPublishTransactionMayExceedQueueMaxLengthButIsRejectedIfRepeated() throws IOException {
-        String commands = "QRECEIVE q c NOACK;QPUBLISH q a;QPUBLISH q b;QPUBLISH q c";
-        assertThat(exec(commands)).doesNotContain("ErrorReply");
-        assertThat(exec(commands)).contains("EXECABORT");
-        fill();
-        assertThat(run(commands)).doesNotContain("error");
-        assertThat(run(commands)).contains("QUEUE_FULL").doesNotContain("results");
-    }
+    void retryOfARolledBackScriptInASessionGetsTheSameErrorAndChangesNothing() throws IOException {
+        String request = """
+            {"command": "script.eval", "session": "%032x", "number": 1, "payload": {"keys": ["jobs"], "script":
+              "redis.call('LPOP', 'jobs') redis.call('QPUBLISH', 'q', 'a') return redis.call('QPUBLISH', 'q', 'b')"}}
+            """.formatted(1000);
 
-    @ParameterizedTest
-    @ValueSource(strings = {"'QPUBLISH', 'q'", "'XADD', 'room', '*', 'f'", "'APPEND', 'large'"})
-    void scriptThatHasAlreadyWrittenMayExceedSizeLimitsByABoundedAmount(String command) throws IOException {
-        String store = "return redis.call(" + command + ", string.rep('x', ARGV[1]))";
-        assertThat(eval(store, "70000")).contains("exceeds");
-        assertThat(eval("redis.call('LPOP', 'jobs') " + store, "70000")).doesNotContain("ErrorReply");
-        assertThat(eval("redis.call('INCR', 'n') " + store, "3000000")).contains("exceeds");
+        assertThat(server.post("/api/v1/command", request).text()).contains("QUEUE_FULL");
+        redis.call("QPURGE", "q");
+        assertThat(server.post("/api/v1/command", request).text()).contains("QUEUE_FULL");
+
+        assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
+        assertThat(redis.call("QLEN", "q")).isEqualTo(0L);
     }
 
     @Test
@@ -298,47 +294,34 @@ final class RefusalBeforeChangeTest {
             end
             """)).contains("limits.transaction_bytes_max");
         assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
+        assertThat(redis.call("EXISTS", "progress")).isEqualTo(0L);
     }
 
     @Test
-    void dataThatAScriptWroteBeyondQueueAndValueSizeLimitsSurvivesRestart(@TempDir Path folder) throws IOException {
-        String[] settings = {"persistence.segment_bytes=4mb", "limits.value_bytes_max=1kb"};
-        try (var first = TestServer.restarting(folder, settings);
-                RespClient client = new RespClient(first.respPort())) {
-            client.call("QCREATE", "q", "MAXLEN", "1");
-            client.call(
-                    "EVAL",
-                    "for i = 1, 2 do redis.call('QPUBLISH', 'q', 'job' .. i) redis.call('APPEND', 'k', ARGV[1]) end",
-                    "0",
-                    "x".repeat(1000));
+    void undoJournalCountsTowardsTheTransactionLimit() throws IOException {
+        String overwrite = "for i = 1, 2000 do redis.call('SET', 'k' .. i, 'short') end return 'done'";
+        for (int i = 1; i <= 2000; i++) {
+            redis.call("SET", "k" + i, "v".repeat(600));
         }
-        try (var second = TestServer.restarting(folder, settings);
-                RespClient client = new RespClient(second.respPort())) {
-            assertThat(client.call("QRECEIVE", "q", "c", "COUNT", "9"))
-                    .asString()
-                    .contains("job1", "job2");
-            assertThat(client.call("STRLEN", "k")).isEqualTo(2000L);
-        }
-    }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"CONSUME PUBLISH", "PUBLISH CONSUME"})
-    void scriptCanStillConsumeFromAQueueThatItFilledBeyondMaxLength(String order) throws IOException {
-        String worker = "redis.call('INCR', 'n') "
-                + order.replace("PUBLISH", "for i = 1, ARGV[1] do redis.call('QPUBLISH', 'q', 'child') end")
-                        .replace("CONSUME", "redis.call('QRECEIVE', 'q', 'c', 'NOACK')")
-                + " return redis.call('QLEN', 'q')";
-        assertThat(eval(worker, "4")).isEqualTo("4");
-        assertThat(eval(worker, "0")).isEqualTo("3");
+        assertThat(eval(overwrite)).contains("limits.transaction_bytes_max");
+        redis.call("FLUSHALL");
+        assertThat(eval(overwrite)).isEqualTo("done");
     }
 
     @Test
-    void batchReceiveRespectsItsByteLimitEvenIfMessagesExceedMaxMessageSize() throws IOException {
-        redis.call("QCREATE", "oversized");
-        for (int i = 0; i < 8; i++) {
-            eval("redis.call('INCR', 'n') redis.call('QPUBLISH', 'oversized', string.rep('x', 2000000))");
+    void restartReplaysTheWritesAroundARollback(@TempDir Path folder) throws IOException {
+        String publish = "redis.call('APPEND', 'k', ARGV[1]) return redis.call('QPUBLISH', 'q', ARGV[1])";
+        try (var first = TestServer.restarting(folder, "persistence.segment_bytes=4mb")) {
+            first.redis("QCREATE", "q", "MAXLEN", "1");
+            first.redis("EVAL", publish, "0", "a");
+            assertThat(first.redis("EVAL", publish, "0", "b")).asString().contains("QUEUEFULL");
+            first.redis("QPURGE", "q");
+            first.redis("EVAL", publish, "0", "c");
         }
-        server.post("/api/v1/queues/oversized/receive", "{\"consumer\":\"c\",\"max\":8,\"no_ack\":true}");
-        assertThat(redis.call("QLEN", "oversized")).isEqualTo(6L);
+        try (var second = TestServer.restarting(folder, "persistence.segment_bytes=4mb")) {
+            assertThat(second.redis("GET", "k")).isEqualTo("ac");
+            assertThat(second.redis("QRECEIVE", "q", "w")).asString().contains("2-1, c");
+        }
     }
 }
