@@ -4,18 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.KvOperation.Condition;
 import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.OperationType;
+import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.tiering.HistoryFileStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.lang.ref.Reference;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -27,31 +41,79 @@ import org.jspecify.annotations.Nullable;
  * are being read. Its follower never sees those, so every difference between the two is a fault of the undo journal.
  */
 public final class RollbackTwins implements AutoCloseable {
-    /** An operation with the time at which it is applied. */
+    /** An encoded operation with the time at which it is applied. */
     public record Step(Bytes encoded, long time) {
         public Step(Operation operation, long time) {
             this(EngineFixture.withEncoded(operation, KeyDeterminismTest::encoded), time);
         }
 
-        <T> T withAddress(LongFunction<T> use) {
+        /** Copies the operation at an address. It is for the types that have no {@link Operation}. */
+        public static Step ofEncoded(long operation, long time) {
+            return new Step(KeyDeterminismTest.encoded(operation), time);
+        }
+
+        public static Step swap(int database, int other, long time) {
+            OperationWriter writer = new OperationWriter();
+            long operation = writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other)
+                    .end();
+            Step step = ofEncoded(operation, time);
+            Reference.reachabilityFence(writer);
+            return step.inDatabase(database);
+        }
+
+        public Step inDatabase(int database) {
+            return withAddress(address -> {
+                EncodedOperation.setDatabase(address, database);
+                return ofEncoded(address, time);
+            });
+        }
+
+        public Operation operation() {
+            return withAddress(OperationCodec::decode);
+        }
+
+        public byte type() {
+            return withAddress(EncodedOperation::type);
+        }
+
+        /** Passes the address of a temporary copy of the operation. */
+        public <T> T withAddress(LongFunction<T> function) {
             try (Arena arena = Arena.ofConfined()) {
                 long address = arena.allocate(encoded.length()).address();
                 RawMemory.copy(encoded.toArray(), 0, address, encoded.length());
-                return use.apply(address);
+                return function.apply(address);
             }
         }
 
         @Override
         public String toString() {
-            return "type " + withAddress(EncodedOperation::type) + " at " + time;
+            return withAddress(address -> "type %d on %s in database %d at %d"
+                    .formatted(type(), nameOf(address), EncodedOperation.database(address), time));
         }
     }
 
     private static final int IMAGES_MAX = 3;
 
-    private record State(long digest, long usedBytes, long keys, long sequence, long nextDeadline) {
+    /** A time at which every session and every timer is due. */
+    private static final long FAR_FUTURE = 1L << 42;
+
+    private record State(
+            long digest,
+            long usedBytes,
+            long keys,
+            long expiringKeys,
+            long expiringBytes,
+            long sequence,
+            long nextDeadline) {
         static State of(Shard shard) {
-            return new State(shard.digest(), shard.usedBytes(), shard.keyCount(), shard.sequence(), shard.nextDeadline());
+            return new State(
+                    shard.digest(),
+                    shard.usedBytes(),
+                    shard.keyCount(),
+                    shard.databases().expiringKeyCount(),
+                    shard.databases().evictableBytes(EvictionPolicy.VOLATILE_TTL),
+                    shard.sequence(),
+                    shard.nextDeadline());
         }
     }
 
@@ -64,6 +126,12 @@ public final class RollbackTwins implements AutoCloseable {
     private final StorageEngine follower;
     private final List<Reading> readings = new ArrayList<>();
     private final Set<Byte> undoneTypes = new HashSet<>();
+
+    /** The operations that delete what the committed steps may have created, in any of {@link #usedDatabases}. */
+    private final Set<Operation> deletions = new LinkedHashSet<>();
+
+    private final BitSet usedDatabases = new BitSet();
+    private final long emptyBytes;
     private @Nullable HistoryFileStore leaderStore;
 
     /** @param index the shard that gets the operations */
@@ -72,6 +140,7 @@ public final class RollbackTwins implements AutoCloseable {
         this.index = index;
         this.leader = newEngine();
         this.follower = newEngine();
+        this.emptyBytes = bytesOutsideKeySlabs();
     }
 
     private StorageEngine newEngine() {
@@ -114,7 +183,7 @@ public final class RollbackTwins implements AutoCloseable {
         shard.openJournal();
         for (Step step : steps) {
             if (apply(shard, step).applied()) {
-                undoneTypes.add(step.withAddress(EncodedOperation::type));
+                undoneTypes.add(step.type());
             }
         }
         shard.rollBack();
@@ -135,6 +204,7 @@ public final class RollbackTwins implements AutoCloseable {
             shard.openJournal();
         }
         for (Step step : steps) {
+            var _ = step.withAddress(this::planDeletion);
             assertThat(describe(apply(shard, step)))
                     .as("the outcome of %s", step)
                     .isEqualTo(describe(apply(follower.shard(index), step)));
@@ -146,12 +216,6 @@ public final class RollbackTwins implements AutoCloseable {
         doBackgroundWork();
     }
 
-    /** Reads the open images to their end, and checks that an empty leader holds no more native memory than its follower. */
-    public void finish() throws IOException {
-        finishImages();
-        assertThat(bytesAfterReset(leader)).as("native memory").isEqualTo(bytesAfterReset(follower));
-    }
-
     /** Reads the open images to their end. */
     public void finishImages() throws IOException {
         while (!readings.isEmpty()) {
@@ -159,12 +223,54 @@ public final class RollbackTwins implements AutoCloseable {
         }
     }
 
-    private long bytesAfterReset(StorageEngine engine) {
-        engine.shard(index).reset();
-        while (engine.reclaimMemory()) {
-            Thread.onSpinWait();
+    /**
+     * Reads the open images to their end, deletes all data, and checks that the leader has no native memory left. It
+     * deletes by name, because a reset frees whole slabs, including leaked blocks. A committed FLUSH does that too.
+     */
+    public void finish() throws IOException {
+        finishImages();
+        Shard shard = leader.shard(index);
+        Step expiry = new Step(new ShardControlOperation.ExpireDueItems(1_000), FAR_FUTURE);
+        for (int database : usedDatabases.stream().toArray()) {
+            deletions.forEach(deletion -> apply(shard, new Step(deletion, FAR_FUTURE).inDatabase(database)));
+            while (apply(shard, expiry.inDatabase(database)).applied() || shard.reclaimMemory()) {
+                Thread.onSpinWait();
+            }
         }
-        return engine.reservedBytes() - engine.retainedBytes();
+        assertThat(shard.keyCount()).as("keys").isZero();
+        assertThat(shard.databases().sum(KeySpace::entryAndValueSlabBytes))
+                .as("the native memory of keys")
+                .isZero();
+        assertThat(leader.retainedBytes()).as("retained large values").isZero();
+        assertThat(bytesOutsideKeySlabs()).as("the native memory of the other families").isEqualTo(emptyBytes);
+    }
+
+    /** The allocated pages without those of the key slabs, where the hash table of each database has a segment. */
+    private long bytesOutsideKeySlabs() {
+        return leader.pagePool().allocatedBytes()
+                - leader.shard(index).databases().slabBytes();
+    }
+
+    /** Returns whether the operation has added a deletion. */
+    private boolean planDeletion(long operation) {
+        byte type = EncodedOperation.type(operation);
+        Bytes name = nameOf(operation);
+        usedDatabases.set(EncodedOperation.database(operation));
+        if (type == OperationType.SWAP_DATABASES) {
+            usedDatabases.set((int) EncodedOperation.argument(operation));
+            return false;
+        }
+        if (OperationType.isKeyOperation(type)) {
+            return deletions.add(new KvOperation.Delete(name, new Condition.Always(), false, false));
+        }
+        return OperationType.isQueueOperation(type)
+                ? deletions.add(new QueueOperation.Delete(name))
+                : OperationType.isStreamType(type) && deletions.add(new StreamOperation.Delete(name));
+    }
+
+    private static Bytes nameOf(long operation) {
+        return Bytes.of(
+                RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
     }
 
     private static OperationOutcome apply(Shard shard, Step step) {
