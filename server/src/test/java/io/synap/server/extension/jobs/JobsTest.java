@@ -342,8 +342,7 @@ class JobsTest {
     void payloadAboveTheMessageSizeLimitIsRefusedAndLeavesNoJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String body = "{'payload':'" + "x".repeat(129 << 10) + "'}";
-        assertThat(SERVER.post("/api/v1/jobs/" + jobs.type + "/run", body).code())
-                .isEqualTo("MESSAGE_TOO_LARGE");
+        assertThat(jobs.post("/" + jobs.type + "/run", body).code()).isEqualTo("MESSAGE_TOO_LARGE");
         assertThat(jobs.ids()).isEmpty();
     }
 
