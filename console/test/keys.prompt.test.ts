@@ -23,7 +23,7 @@ GET
 EVAL "return {1, {}, {redis.status_reply('FINE'), {'x'}}}" 0
 MULTI
 INCR n
-INCR l
+LLEN l
 EXEC
 EXEC`;
 

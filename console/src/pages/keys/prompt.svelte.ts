@@ -17,7 +17,8 @@ export interface Exchange {
 const KEPT_MAX = 200;
 const QUEUED_MAX = 1000;
 const HELP = `Any Redis command on data, and PING, ECHO, TIME, INFO, COMMAND, SELECT, MULTI, EXEC and DISCARD.
-Blocking commands reply at once. WATCH, subscriptions and administration need redis-cli.
+EXEC rolls back if any command fails. Blocking commands reply at once.
+WATCH, subscriptions and administration need redis-cli.
 Up and Down recall commands, Shift+Enter adds a line, and CLEAR empties the output.`;
 /** The first word of an error in RESP, where it is not ERR. */
 const PREFIXES: Record<string, string> = {
@@ -91,7 +92,7 @@ class PromptSession {
       if (!queued) throw new Error(`${name} without MULTI`);
       this.#queued = undefined;
       if (name === 'DISCARD') return 'OK';
-      return (await executeAll(queued)).map((each) => (each instanceof Error ? withPrefix(each) : each));
+      return executeAll(queued);
     }
     if (queued) {
       if (queued.length === QUEUED_MAX) throw new Error(`a transaction has at most ${QUEUED_MAX} commands`);

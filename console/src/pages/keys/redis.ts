@@ -91,12 +91,11 @@ export async function execute(database: number, command: Command): Promise<Reply
   return replyOf(await post('redis.call', payloadOf(database, command)));
 }
 
-/** Runs a transaction, like EXEC. A command that fails has its error as its reply. */
+/** Runs a transaction. Unlike EXEC, it is rolled back if any command fails. */
 export async function executeAll(steps: { database: number; command: Command }[]): Promise<Reply[]> {
-  type Results = { results: (Encoded | { code: string; error: string })[] };
   const commands = steps.map((step) => ({ command: 'redis.call', payload: payloadOf(step.database, step.command) }));
-  const { results } = await post<Results>('transaction.run', { commands });
-  return results.map((each) => ('result' in each ? replyOf(each) : new SynapError(each.code, each.error)));
+  const { results } = await post<{ results: Encoded[] }>('transaction.run', { commands });
+  return results.map((each) => replyOf(each));
 }
 
 function expectation(reply: Check['reply']): Argument {

@@ -48,6 +48,8 @@ class RequestShardsTest {
         key.rename      | {'source':'a','destination':'b'}
         redis.call      | {'args':['mset','a','x','b','y']}
         transaction.run | {'commands':[{'command':'kv.incr','payload':{'key':'a'}}],'watch':{'b':1}}
+            transaction.run | {'commands':[{'command':'kv.incr','payload':{'key':'a'}},{'command':'transaction.require','payload':{}},\
+            {'command':'transaction.require','payload':{'key':'b','absent':true}}]}
         """)
     void requestUsesTheShardsOfItsNames(String command, String payload) throws IOException {
         assertThat(shardsOf(command, payload)).isEqualTo(new RequestShards(mask("a", "b"), false));
@@ -71,6 +73,7 @@ class RequestShardsTest {
         redis.call        | {'args':[]}
         transaction.watch | {'keys':['a']}
         transaction.run   | {'commands':[{'command':'topic.publish','payload':{'topic':'a'}}]}
+            transaction.run | {'commands':[{'command':'transaction.require','payload':{'group_id':'a'}}]}
         """)
     void requestWithUnreadableNamesMayUseEveryShard(String command, String payload) throws IOException {
         assertThat(shardsOf(command, payload)).isEqualTo(RequestShards.UNKNOWN);

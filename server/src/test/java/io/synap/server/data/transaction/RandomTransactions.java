@@ -3,9 +3,7 @@ package io.synap.server.data.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.engine.Shard;
 import io.synap.server.data.transaction.TransactionClient.Reply;
-import io.synap.server.testkit.TestServer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,19 +23,6 @@ final class RandomTransactions {
 
     /** A command, and a variant that fails. In both, @ stands for the hash tag. */
     record Step(String line, String failingLine) {}
-
-    /** What a rollback must restore, and what a replica and a restart must agree on. */
-    record ShardState(long digest, long sequence, long usedBytes) {
-        static ShardState of(TestServer server, int index) {
-            Shard shard = server.engine().shard(index);
-            shard.lock();
-            try {
-                return new ShardState(shard.digest(), shard.sequence(), shard.usedBytes());
-            } finally {
-                shard.unlock();
-            }
-        }
-    }
 
     private final TransactionClient client;
     private final List<String> tags;

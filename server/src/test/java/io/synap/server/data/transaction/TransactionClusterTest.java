@@ -2,7 +2,8 @@ package io.synap.server.data.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.data.transaction.RandomTransactions.ShardState;
+import io.synap.engine.Shard;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.server.data.transaction.RandomTransactions.Step;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestHttpClient;
@@ -109,7 +110,7 @@ final class TransactionClusterTest {
         int shard = TestCluster.shardOf("{moving}");
         transactions.commit(transactions.next());
         List<Step> steps = transactions.next();
-        ShardState before = ShardState.of(cluster.member(cluster.leader()), shard);
+        List<Long> before = dataOf(cluster.member(cluster.leader()).engine().shard(shard));
 
         var migration =
                 CompletableFuture.runAsync(() -> cluster.administer("move", "{'shard':" + shard + ",'group':2}"));
@@ -118,9 +119,22 @@ final class TransactionClusterTest {
         } while (!migration.isDone());
         migration.join();
 
-        ShardState after = ShardState.of(farGroup, shard);
-        assertThat(after.digest()).isEqualTo(before.digest());
-        assertThat(after.usedBytes()).isEqualTo(before.usedBytes());
+        assertThat(dataOf(farGroup.engine().shard(shard))).isEqualTo(before);
         transactions.commit(steps);
+    }
+
+    /** The digest of a whole shard also covers its placement, and the sessions in which a follower forwards. */
+    private static List<Long> dataOf(Shard shard) {
+        shard.lock();
+        try {
+            return List.of(
+                    shard.databases().digest(ShardDigestRange.ALL),
+                    shard.queues().digest(ShardDigestRange.ALL),
+                    shard.streams().digest(ShardDigestRange.ALL),
+                    shard.topics().digest(ShardDigestRange.ALL),
+                    shard.usedBytes() - shard.sessions().usedBytes() - shard.records().usedBytes());
+        } finally {
+            shard.unlock();
+        }
     }
 }

@@ -2,8 +2,8 @@ package io.synap.server.data.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
-import io.synap.server.data.transaction.RandomTransactions.ShardState;
 import io.synap.server.data.transaction.RandomTransactions.Step;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
@@ -35,6 +35,19 @@ final class TransactionRollbackTest {
 
     @AutoClose
     private final TestHttpClient http = new TestHttpClient();
+
+    /** What a rollback must restore, and what a replica and a restart must agree on. */
+    private record ShardState(long digest, long sequence, long usedBytes) {
+        static ShardState of(TestServer server, int index) {
+            Shard shard = server.engine().shard(index);
+            shard.lock();
+            try {
+                return new ShardState(shard.digest(), shard.sequence(), shard.usedBytes());
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
 
     private static List<ShardState> stateOf(TestServer server) {
         return IntStream.range(0, HashSlots.SHARDS)

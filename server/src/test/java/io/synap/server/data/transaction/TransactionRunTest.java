@@ -88,7 +88,7 @@ final class TransactionRunTest {
             {'key':'none','absent':true}                                  -> holds
             {'key':'five','absent':true}                                  -> absent
             {'key':'seat','absent':true}                                  -> absent
-            {'key':'lobby','absent':true}                                 -> absent
+            {'key':'lobby','absent':true}                                 -> holds
             {'key':'five','absent':false}                                 -> holds
             {'key':'none','absent':false}                                 -> absent
             {'key':'five','equals':5}                                     -> holds

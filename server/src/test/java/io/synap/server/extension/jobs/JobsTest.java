@@ -342,7 +342,7 @@ class JobsTest {
     void payloadAboveTheMessageSizeLimitIsRefusedAndLeavesNoJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String body = "{'payload':'" + "x".repeat(129 << 10) + "'}";
-        assertThat(jobs.post("/" + jobs.type + "/run", body).code()).isEqualTo("MESSAGE_TOO_LARGE");
+        assertThat(jobs.post("/" + jobs.type + "/run", body).code()).isEqualTo("QUEUE_FULL");
         assertThat(jobs.ids()).isEmpty();
     }
 

@@ -190,10 +190,12 @@ final class CollectionCommandSamples {
         redis.call {'args':['SUBSCRIBE','news']} -> NOT_SUPPORTED
         redis.call {'args':['SELECT',1]} -> NOT_SUPPORTED
         redis.call {'args':[]} -> UNKNOWN_COMMAND
+        transaction.run {'commands':[{'command':'kv.set','payload':{'key':'t1','value':'a'}},\
+        {'command':'hash.len','payload':{'key':'t1'}}]} -> WRONG_TYPE
         transaction.run {'watch':{'t1':0},'commands':[{'command':'kv.mset','payload':{'pairs':{'t1':'a','t2':'b'}}},\
-        {'command':'hash.len','payload':{'key':'t1'}},{'command':'redis.call','payload':{'args':['APPEND','t2','c']}},\
+        {'command':'redis.call','payload':{'args':['APPEND','t2','c']}},\
         {'command':'list.lpop','payload':{'key':'r1'}}]} -> {'success':true,'results':[{'success':true},\
-        {'error':'Operation against a key holding the wrong kind of value','code':'WRONG_TYPE'},{'result':2},{'values':['2'],'key':'r1'}]}
+        {'result':2},{'values':['2'],'key':'r1'}]}
         transaction.run {'watch':{'t1':0},'commands':[{'command':'kv.del','payload':{'key':'t1'}}]} -> {'success':false,'aborted':true,
         transaction.run {'commands':[{'command':'kv.del','payload':{'key':'t1'}},{'command':'hash.set','payload':{}}]} -> INVALID_ARGUMENT
         transaction.run {'commands':[{'command':'kv.del','payload':{'key':'t1'}},{'command':'kv.flushall'}]} -> NOT_SUPPORTED

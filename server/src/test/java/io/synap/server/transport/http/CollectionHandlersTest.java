@@ -382,7 +382,7 @@ class CollectionHandlersTest {
 
         assertThat(ask("transaction.run {'commands':[{'command':" + publish
                         + "},{'command':'list.lpop','payload':{'key':'jobs'}}]}"))
-                .endsWith("'code':'QUEUE_FULL'}]}");
+                .isEqualTo("QUEUE_FULL");
         assertThat(ask("list.len {'key':'jobs'}")).contains("'length':1");
         ask("redis.call {'args':['QDELETE','full']}");
     }
@@ -399,7 +399,7 @@ class CollectionHandlersTest {
         assertThat(ask(run.formatted("'queue.redrive','payload':{'queue':'dead'}")))
                 .contains("NOT_SUPPORTED");
         assertThat(ask(run.formatted("'redis.call','payload':{'args':['QREDRIVE','dead','ID',1]}")))
-                .endsWith("'code':'QUEUE_FULL'}]}");
+                .isEqualTo("QUEUE_FULL");
         assertThat(ask("redis.call {'args':['QDEAD','dead']}")).contains("first");
     }
 
