@@ -159,9 +159,6 @@ final class QueueMemory {
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
-        if (journal.isOpen()) {
-            return false;
-        }
         // Defragmentation needs an owner for each block.
         while (spareCount > 0) {
             messages.free(spareBlocks[--spareCount]);
