@@ -9,6 +9,7 @@ import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -92,10 +93,11 @@ final class LimitRollbackTest {
                 expand(commands).toArray(String[]::new));
     }
 
+    /** The digests of the shards that the transactions write to. The audit log records refusals in another one. */
     private static List<Long> digests() {
-        return IntStream.range(0, HashSlots.SHARDS)
-                .mapToObj(index -> {
-                    Shard shard = server.node().engine().shard(index);
+        return Stream.of("jobs", "large", "room", "q", "result", "copy", "room0")
+                .map(name -> {
+                    Shard shard = server.node().engine().shard(HashSlots.shardOf(name.getBytes(StandardCharsets.UTF_8)));
                     shard.lock();
                     try {
                         return shard.digest();
@@ -299,14 +301,28 @@ final class LimitRollbackTest {
 
     @Test
     void undoJournalCountsTowardsTheTransactionLimit() throws IOException {
-        String overwrite = "for i = 1, 2000 do redis.call('SET', 'k' .. i, 'short') end return 'done'";
-        for (int i = 1; i <= 2000; i++) {
-            redis.call("SET", "k" + i, "v".repeat(600));
+        String overwrite = "for i = 1, 3000 do redis.call('SET', 'k' .. i, 'short') end return 'done'";
+        for (int i = 1; i <= 3000; i++) {
+            redis.call("SET", "k" + i, "v".repeat(220));
         }
 
         assertThat(eval(overwrite)).contains("limits.transaction_bytes_max");
         redis.call("FLUSHALL");
         assertThat(eval(overwrite)).isEqualTo("done");
+    }
+
+    @Test
+    void batchReceiveRespectsItsByteLimitEvenIfMessagesExceedALoweredSizeLimit(@TempDir Path folder) throws IOException {
+        try (var first = TestServer.restarting(folder, "limits.message_bytes_max=2mb", "limits.value_bytes_max=2mb")) {
+            first.redis("QCREATE", "oversized");
+            for (int i = 0; i < 8; i++) {
+                first.redis("QPUBLISH", "oversized", "x".repeat(2_000_000));
+            }
+        }
+        try (var second = TestServer.restarting(folder, "limits.message_bytes_max=1kb", "limits.value_bytes_max=2mb")) {
+            second.ask("POST /api/v1/queues/oversized/receive {\"consumer\":\"c\",\"max\":8,\"no_ack\":true}");
+            assertThat(second.redis("QLEN", "oversized")).isEqualTo(6L);
+        }
     }
 
     @Test

@@ -241,9 +241,9 @@ final class PendingEventMemoryTest {
         assertThat(call(script + "results MAXLEN 1 * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN results")).isEqualTo("1");
         for (String trim : List.of("MAXLEN 1", "MINID 18")) {
-            assertThat(call(script + "room " + trim + " * f v")).doesNotContain("LIMITREACHED");
+            assertThat(call(script + "room " + trim + " * f v")).contains("could remove events");
         }
-        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS + 2));
+        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
         assertThat(call(script + "room MAXLEN " + EVENTS + " * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
     }

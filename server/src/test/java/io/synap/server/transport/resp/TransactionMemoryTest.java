@@ -126,7 +126,7 @@ final class TransactionMemoryTest {
         eval("local item = ('x'):rep(ARGV[1]) for i = 1, 70 do redis.call('RPUSH', 'large', item) end", MIB);
         leaveFree(MIB);
 
-        assertThat(exec(client, "COPY large copy", "DEL large")).contains("-OOM");
+        assertThat(exec(client, "COPY large copy", "DEL large")).contains("EXECABORT", "OOM");
         assertThat(client.call("DEL", "large")).isEqualTo(":1\r\n");
     }
 
