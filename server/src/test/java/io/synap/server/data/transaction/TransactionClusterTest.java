@@ -3,6 +3,7 @@ package io.synap.server.data.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.Shard;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.server.data.transaction.RandomTransactions.Step;
 import io.synap.server.testkit.TestCluster;
@@ -12,8 +13,10 @@ import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -110,7 +113,7 @@ final class TransactionClusterTest {
         int shard = TestCluster.shardOf("{moving}");
         transactions.commit(transactions.next());
         List<Step> steps = transactions.next();
-        List<Long> before = dataOf(cluster.member(cluster.leader()).engine().shard(shard));
+        List<Object> before = dataOf(cluster.member(cluster.leader()).engine().shard(shard));
 
         var migration =
                 CompletableFuture.runAsync(() -> cluster.administer("move", "{'shard':" + shard + ",'group':2}"));
@@ -124,15 +127,21 @@ final class TransactionClusterTest {
     }
 
     /** The digest of a whole shard also covers its placement, and the sessions in which a follower forwards. */
-    private static List<Long> dataOf(Shard shard) {
+    private static List<Object> dataOf(Shard shard) {
         shard.lock();
         try {
+            Set<Long> keyVersions = new HashSet<>();
+            long cursor = 0;
+            do {
+                cursor = shard.scanner()
+                        .scan(cursor, 100, shard.time(), entry -> keyVersions.add(KeyValueEntry.version(entry)));
+            } while (cursor != 0);
             return List.of(
-                    shard.databases().digest(ShardDigestRange.ALL),
+                    keyVersions,
+                    shard.usedBytes() - shard.nonKeyBytes(),
                     shard.queues().digest(ShardDigestRange.ALL),
                     shard.streams().digest(ShardDigestRange.ALL),
-                    shard.topics().digest(ShardDigestRange.ALL),
-                    shard.usedBytes() - shard.sessions().usedBytes() - shard.records().usedBytes());
+                    shard.topics().digest(ShardDigestRange.ALL));
         } finally {
             shard.unlock();
         }
