@@ -281,6 +281,11 @@ public final class Shard implements CollectionCursor.Owner {
         return sequence;
     }
 
+    /** Like {@link #sequence}, but without the operations that can still be rolled back. */
+    long irreversibleSequence() {
+        return journal.isOpen() ? journal.sequenceAtOpen() : sequence;
+    }
+
     /**
      * The logical bytes of all data: the size that is charged to the memory budget and is equal on all replicas.
      * Thread-safe.
@@ -307,7 +312,7 @@ public final class Shard implements CollectionCursor.Owner {
         byte type = EncodedOperation.type(operation);
         selectDatabase(EncodedOperation.database(operation));
         return OperationType.isKeyOperation(type)
-                ? keyExecutor.growth(operation, now, EngineOptions.valueLimit(operation, valueBytesMax))
+                ? keyExecutor.growth(operation, now, valueBytesMax)
                 : storeFor(type).growth(operation, now);
     }
 
@@ -357,7 +362,7 @@ public final class Shard implements CollectionCursor.Owner {
      *     undefined then, and the node must stop
      */
     public void apply(long operation, long operationTime, OperationOutcome outcome, OperationResultSink sink) {
-        apply(operation, operationTime, EngineOptions.valueLimit(operation, valueBytesMax), outcome, sink);
+        apply(operation, operationTime, valueBytesMax, outcome, sink);
     }
 
     private void apply(

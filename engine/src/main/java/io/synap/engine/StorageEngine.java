@@ -82,8 +82,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
             return false;
         }
         int index = HashSlots.shardOf(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
-        return shards[index].keyExecutor.exceedsValueLimit(
-                operation, EngineOptions.valueLimit(operation, valueBytesMax));
+        return shards[index].keyExecutor.exceedsValueLimit(operation, valueBytesMax);
     }
 
     /** The maximum size of a value that a client can write. */
@@ -259,14 +258,14 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
 
     /**
      * Like {@link #sequence}, but does not wait for a paused transaction, so it may count operations that are not
-     * logged yet.
+     * logged yet. It counts none that can still be rolled back.
      */
     @Override
     public long sequenceForMetrics(int shard) {
         Shard target = shards[shard];
         target.lockForInspection();
         try {
-            return target.sequence();
+            return target.irreversibleSequence();
         } finally {
             target.unlock();
         }

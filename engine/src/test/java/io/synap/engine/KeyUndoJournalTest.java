@@ -243,6 +243,17 @@ final class KeyUndoJournalTest {
         assertThat(shard.sequence()).isZero();
     }
 
+    @Test
+    void theSequenceForMetricsCountsATransactionOnlyAfterItsCommit() {
+        store.set(KEY, "a");
+        shard.openJournal();
+        store.set(KEY, "b");
+
+        assertThat(store.engine.sequenceForMetrics(shard.index())).isEqualTo(1);
+        shard.commitJournal();
+        assertThat(store.engine.sequenceForMetrics(shard.index())).isEqualTo(2);
+    }
+
     private void apply(Step step) {
         assertThat(step.<Boolean>withAddress(operation -> {
                     shard.apply(operation, step.time(), store.outcome, OperationResultSink.NONE);
