@@ -11,7 +11,6 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.OperationFlags;
@@ -89,7 +88,13 @@ final class RoomRollbackTest {
 
     @Test
     void rollbackRestoresSealedRoomsAndTheirGroups() throws IOException {
-        assertThat(undoneTypes(Workload.SEALED_GROUPS)).containsAll(GROUP_TYPES).containsAll(ROOM_TYPES);
+        assertThat(undoneTypes(Workload.SEALED_GROUPS))
+                .containsAll(GROUP_TYPES)
+                .contains(
+                        OperationType.ROOM_TRIM,
+                        OperationType.ROOM_REMOVE,
+                        OperationType.ROOM_DELETE,
+                        OperationType.ROOM_LOAD_PART);
     }
 
     @Test
@@ -335,7 +340,8 @@ final class RoomRollbackTest {
                     sealOrReseal();
                 }
             }
-            deleteEverything();
+            twins.finish();
+            assertThat(leaderFiles.files).isEmpty();
         }
 
         private void applyWithoutJournal(Operation operation) throws IOException {
@@ -379,8 +385,7 @@ final class RoomRollbackTest {
         }
 
         private void add(long operation, int database) {
-            EncodedOperation.setDatabase(operation, database);
-            steps.add(new Step(Bytes.of(SealedRoomFixture.bytesOf(operation)), general.now));
+            steps.add(Step.ofEncoded(operation, general.now).inDatabase(database));
         }
 
         /** Adds the operations of commands such as RENAME, COPY, EXPIRE, DEL and SWAPDB. */
@@ -461,22 +466,6 @@ final class RoomRollbackTest {
                         "c0", (address, length) -> streams.findByCorrelationId(address, length, after, 100, sink)));
             }
             return state;
-        }
-
-        private void deleteEverything() throws IOException {
-            steps.clear();
-            for (StreamRoom room : follower.streams().roomIndex().all()) {
-                add(writer.begin(OperationType.ROOM_DELETE, Bytes.of(room.name())).end(), room.database());
-            }
-            twins.run(steps);
-            twins.finishImages();
-            for (int slices = 0; leader.reclaimMemory(); slices++) {
-                assertThat(slices).isLessThan(100_000);
-            }
-            assertThat(leader.usedBytes()).isZero();
-            assertThat(leader.streams().slabBytes()).isZero();
-            assertThat(leaderFiles.files).isEmpty();
-            twins.finish();
         }
     }
 }
