@@ -43,9 +43,6 @@ public final class ShardTransaction {
     /** The set of all shards. */
     public static final long ALL_SHARDS = -1;
 
-    /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
-    public static final int ATOMIC_KEYS_MAX = 1024;
-
     public static final String UNDELIVERED_EVENTS_MESSAGE =
             "the command could remove events whose read was refused (pending_max, memory.max);"
                     + " acknowledge pending events first";
@@ -98,9 +95,6 @@ public final class ShardTransaction {
 
     /** The time that the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
     long historyWaitNanos;
-
-    /** Whether the thread has read stream events from disk itself, instead of retrying after a load. */
-    boolean hasBlockedOnHistory;
 
     /** The first error that requires a rollback; null if there was none. */
     private @Nullable SynapException abortCause;
@@ -449,7 +443,6 @@ public final class ShardTransaction {
         wasPaused = false;
         hadDiskSpace = false;
         historyWaitNanos = 0;
-        hasBlockedOnHistory = false;
         abortCause = null;
         collectedMiss = null;
         collectedMissCount = 0;

@@ -85,6 +85,13 @@ final class PubSubHandlers {
         PubSubMessage message = value == null || value.isBinary()
                 ? pubSub.createMessage(name, payload, metadata)
                 : pubSub.createMessage(name, payload, value.isTextual(), metadata);
+        if (call.isTransactionStep()) {
+            PubSubDispatcher.Prepared prepared =
+                    pubSub.dispatcher(pubSub.currentExecutor()).preparePublish(message, /* sharded= */ false);
+            call.afterCommit(prepared.send());
+            writePublished(call, message.id(), name, prepared.receivers());
+            return;
+        }
         PubSubShardGroupBridge bridge = pubSub.activeBridge();
         // The server's own client ignores the count, so it does not wait for the other groups.
         if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {

@@ -171,12 +171,13 @@ final class PendingEventMemoryTest {
     void afterXreadgroupFailsAtMaxmemoryTheSameTransactionMayAckButNotDeleteEntries() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
-        for (String command : List.of(
-                "MULTI", "XREADGROUP GROUP g c STREAMS room >", "XTRIM room MAXLEN 0", "DEL room", "XACK room g 1-1")) {
-            call(command);
+        for (String last : List.of("XTRIM room MAXLEN 0", "DEL room", "XACK room g 1-1")) {
+            call("MULTI");
+            call("XREADGROUP GROUP g c STREAMS room >");
+            call(last);
+            assertThat(call("EXEC")).contains("LIMITREACHED", last.startsWith("XACK") ? ", 1]" : "EXECABORT");
         }
 
-        assertThat(call("EXEC")).contains("LIMITREACHED").endsWith(", 1]");
         assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
     }
 
@@ -240,9 +241,9 @@ final class PendingEventMemoryTest {
         assertThat(call(script + "results MAXLEN 1 * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN results")).isEqualTo("1");
         for (String trim : List.of("MAXLEN 1", "MINID 18")) {
-            assertThat(call(script + "room " + trim + " * f v")).doesNotContain("LIMITREACHED");
+            assertThat(call(script + "room " + trim + " * f v")).contains("could remove events");
         }
-        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS + 2));
+        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
         assertThat(call(script + "room MAXLEN " + EVENTS + " * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
     }
