@@ -27,9 +27,8 @@ public final class OperationFlags {
     public static final int IN_SESSION = 1 << 10;
 
     /**
-     * The operation may exceed limits, because a refusal would leave its transaction or script partially applied.
-     * QUEUE_PUBLISH ignores the queue capacity. A key operation gets a higher value size limit; replay checks no value
-     * sizes.
+     * Only in the logs of versions up to 1.2, whose transactions could exceed limits after their first write. QUEUE_PUBLISH
+     * ignores the queue capacity. A key operation needs no rule, because replay checks no value sizes.
      */
     public static final int OVERSHOOTS = 1 << 11;
 

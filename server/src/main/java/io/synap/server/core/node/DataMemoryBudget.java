@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 /**
  * The memory limit for all stored data ({@code memory.max}), in logical bytes, and the eviction policy. Thread-safe.
  *
- * <p>Usage can exceed the limit in three ways: a transaction <em>overcommits</em> so that it does not stop halfway;
+ * <p>Usage can exceed the limit in three ways: a transaction <em>overcommits</em> after its first write, as in Redis;
  * extensions (log analysis, jobs, monitoring) use their <em>reserve</em> above the limit; or the limit was lowered at
  * runtime. The <em>excess</em> is the number of bytes above the limit.
  *
