@@ -53,7 +53,11 @@ final class OrderedIndexNode {
 
     /** The first position whose item is not before this pair. */
     static int lowerBound(long node, long major, long minor) {
-        int low = 0;
+        return lowerBound(node, 0, major, minor);
+    }
+
+    private static int lowerBound(long node, int from, long major, long minor) {
+        int low = from;
         int high = count(node);
         while (low < high) {
             int middle = (low + high) >>> 1;
@@ -66,10 +70,13 @@ final class OrderedIndexNode {
         return low;
     }
 
-    /** The position of the child that covers this pair; the first child has no lower bound. */
+    /**
+     * The position of the child that covers this pair. The first child has no lower bound, and its key can even be
+     * above the second child's, so the search skips it.
+     */
     static int childFor(long node, long major, long minor) {
-        int index = lowerBound(node, major, minor);
-        return hasKeyAt(node, index, major, minor) || index == 0 ? index : index - 1;
+        int index = lowerBound(node, 1, major, minor);
+        return hasKeyAt(node, index, major, minor) ? index : index - 1;
     }
 
     static void insert(long node, int index, long major, long minor, long payload) {

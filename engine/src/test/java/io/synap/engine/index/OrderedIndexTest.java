@@ -31,6 +31,23 @@ final class OrderedIndexTest {
     }
 
     @Test
+    void findsItemsThatAreInsertedBeforeAllOthersAfterTheFirstLeafWasFreed() {
+        for (long deadline = 10_000; deadline < 11_000; deadline++) {
+            index.insert(deadline, 0, 0);
+        }
+        // The second leaf becomes the first, and its key in the root is no longer a lower bound.
+        assertThat(index.removeFirst(160)).isTrue();
+        // These items split that leaf.
+        for (long deadline = 0; deadline < 300; deadline++) {
+            index.insert(deadline, 0, 0);
+        }
+        for (long deadline = 299; deadline >= 0; deadline--) {
+            assertThat(index.remove(deadline, 0)).as("deadline %d", deadline).isTrue();
+        }
+        assertThat(index.firstMajor()).isEqualTo(10_160);
+    }
+
+    @Test
     void firstEntryAndRangeCountsMatchATreeMapUnderRandomInsertsAndRemovals() {
         SplittableRandom random = RandomTestSeed.random();
         int steps = TestEffort.of(50_000, 200_000);
