@@ -5,6 +5,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ValueJsonCodec;
+import java.lang.ref.Reference;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ final class FailedCondition {
                 ValueJsonCodec.writeNamed(out, field, text.set(name.toArray()).address(), name.length());
             }
         });
+        Reference.reachabilityFence(text);
         return out.endObject().endObject().toArray();
     }
 }

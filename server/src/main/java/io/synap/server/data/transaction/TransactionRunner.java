@@ -3,6 +3,8 @@ package io.synap.server.data.transaction;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -80,7 +82,7 @@ final class TransactionRunner {
             shards = sessionShardOfTopics(transaction);
         }
         boolean usesUnnamedKeys = transaction.commands().anyMatch(PlannedStep.Command::usesUnnamedKeys);
-        boolean mayExpand = usesUnnamedKeys || transaction.commands().anyMatch(TransactionRunner::usesPartitions);
+        boolean mayExpand = usesUnnamedKeys || transaction.commands().anyMatch(TransactionRunner::usesUnnamedShards);
         byte[] reply = requests.executeOnce(session, "transaction", shards, mayExpand, () -> {
             if (usesUnnamedKeys) {
                 // A script cannot wait for a shard inside a transaction. The locks outlast this nested commit.
@@ -93,8 +95,12 @@ final class TransactionRunner {
         call.out().verbatim(reply);
     }
 
-    private static boolean usesPartitions(PlannedStep.Command step) {
-        return step.effective().family() == CommandFamily.TOPIC || step.effective().family() == CommandFamily.GROUP;
+    /** Partitions, and the exclusive groups of a room, are in the shards of their own names. */
+    private static boolean usesUnnamedShards(PlannedStep.Command step) {
+        CommandSpec spec = step.effective();
+        return spec.family() == CommandFamily.TOPIC
+                || spec.family() == CommandFamily.GROUP
+                || (spec.family() == CommandFamily.STREAM && spec.permission() == Permission.CONFIGURE);
     }
 
     /**

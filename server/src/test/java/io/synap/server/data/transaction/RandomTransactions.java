@@ -143,7 +143,8 @@ final class RandomTransactions {
                         "queue.publish {'queue':'@work','payload':" + value() + ",'dedup_id':'d" + round / 2 + "'}",
                         "queue.publish {'queue':'@full','payload':1}"),
                 new Step(
-                        "queue.mpublish {'queue':'@work','messages':[{'payload':1,'priority':5},{'payload':2,'delay_ms':3600000}]}",
+                        "queue.mpublish {'queue':'@work','messages':[{'payload':1,'priority':5},"
+                                + "{'payload':2,'delay_ms':3600000}]}",
                         "queue.mpublish {'queue':'@full','messages':[{'payload':1}]}"),
                 settle("queue.ack {'queue':'@work'", receipts.get(0)),
                 settle("queue.nack {'queue':'@work'", receipts.get(1)),
