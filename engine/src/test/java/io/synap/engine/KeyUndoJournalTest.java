@@ -104,6 +104,22 @@ final class KeyUndoJournalTest {
     }
 
     @Test
+    void patchesOfManyLargeStringsDuplicateNoMoreThanTheJournalCounts() {
+        int keys = 50;
+        for (int i = 0; i < keys; i++) {
+            store.set(KEY + i, "a".repeat(900_000));
+        }
+        long allocatedBytes = store.engine.pagePool().allocatedBytes();
+
+        shard.openJournal();
+        for (int i = 0; i < keys; i++) {
+            store.apply(new KvOperation.SetRange(Bytes.utf8(KEY + i), 0, Bytes.utf8("b".repeat(i < 2 ? 800_000 : 1))));
+        }
+
+        assertThat(store.engine.pagePool().allocatedBytes() - allocatedBytes).isLessThan(shard.journalBytes());
+    }
+
+    @Test
     void aReaderKeepsTheLargeStringThatItReadBeforeTheRollback() {
         String value = "a".repeat(100_000);
         store.set(KEY, value);

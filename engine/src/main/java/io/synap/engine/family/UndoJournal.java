@@ -80,6 +80,19 @@ public final class UndoJournal {
         bytes += copiedBytes;
     }
 
+    /** Postpones an action until the open journal is committed. A rollback drops it. */
+    public void atCommit(Runnable action) {
+        add(new Entry() {
+            @Override
+            public void rollBack() {}
+
+            @Override
+            public void commit() {
+                action.run();
+            }
+        });
+    }
+
     /** Keeps the changes, and closes the journal. */
     public void commit() {
         isOpen = false;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Decides what the open undo journal saves before a key changes. Confined to its shard's lock.
  *
  * <p>A key is <em>completely saved</em> once the journal has its absence or an {@link EntryBeforeImage}. Either restores
- * the key from any later state, so further changes of the key in that transaction cost nothing.
+ * the key from any later state, so further changes of the key in that transaction need no before-image.
  *
  * <p>A small change of a big value is <em>partly saved</em> instead, as a {@link RangeBeforeImage} or a
  * {@link TreeBeforeImage}. These need the state that followed their change, so the next change is saved too. When the
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The entry's version tells the cases apart: a version from before the transaction means that nothing is saved yet.
  */
 final class KeyUndoRecorder {
-    /** The journal size from which big values are saved completely. */
+    /** The journal size from which big values can be saved completely. */
     static final long PARTIAL_IMAGES_BYTES_MAX = 1 << 20;
 
     private final KeySpace keys;
@@ -29,7 +29,10 @@ final class KeyUndoRecorder {
     /** The versions of the entries that are partly saved, counted from the first sequence of the transaction. */
     private final BitSet partlySavedVersions = new BitSet();
 
-    /** The serial number of the transaction that {@link #partlySavedVersions} belongs to. */
+    /** The memory that complete saves of big values have duplicated. */
+    private long duplicatedBytes;
+
+    /** The serial number of the transaction that the two fields above belong to. */
     private long serial;
 
     // Created on first use, because most databases have no B-tree collection.
@@ -97,11 +100,32 @@ final class KeyUndoRecorder {
 
     /** Records that the entry which gets this version is only partly saved. */
     void markPartlySaved(long version) {
+        forgetEarlierTransaction();
+        partlySavedVersions.set(indexOf(version));
+    }
+
+    private void forgetEarlierTransaction() {
         if (serial != journal.serial()) {
             serial = journal.serial();
             partlySavedVersions.clear();
+            duplicatedBytes = 0;
         }
-        partlySavedVersions.set(indexOf(version));
+    }
+
+    /**
+     * Decides whether a big value is saved completely, so that its next change duplicates this much memory. All such
+     * duplicates together stay below the size of the journal, which the transaction's limit bounds.
+     */
+    boolean tryReserveDuplicate(long bytes) {
+        if (journal.bytes() <= PARTIAL_IMAGES_BYTES_MAX) {
+            return false;
+        }
+        forgetEarlierTransaction();
+        if (duplicatedBytes + bytes > journal.bytes()) {
+            return false;
+        }
+        duplicatedBytes += bytes;
+        return true;
     }
 
     private boolean isCompletelySaved(long entry) {
@@ -120,10 +144,9 @@ final class KeyUndoRecorder {
         if (patch.keepsLarge() || KeyValueEntry.hasAnyFlag(entry, KeyValueEntry.TREES)) {
             return true;
         }
-        // After a complete save, the patch copies the whole value. That pays once the ranges have cost as much.
+        // After a complete save, the patch copies the whole value.
         int valueLength = KeyValueEntry.valueLength(entry);
-        return valueLength > EntryBeforeImage.COPIED_BYTES_MAX
-                && journal.bytes() < Math.max(PARTIAL_IMAGES_BYTES_MAX, valueLength);
+        return valueLength > EntryBeforeImage.COPIED_BYTES_MAX && !tryReserveDuplicate(valueLength);
     }
 
     private boolean saveEntry(long hash, long entry) {

@@ -1,6 +1,5 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.family.UndoJournal;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.ValueType;
@@ -68,16 +67,8 @@ final class SortedSetLazyDeleter {
         if (!keys.journal.isOpen()) {
             var _ = remove(limit);
         } else if (!ranges.isEmpty()) {
-            keys.journal.add(new UndoJournal.Entry() {
-                @Override
-                public void rollBack() {
-                    // Nothing was deleted yet.
-                }
-
-                @Override
-                public void commit() {
-                    var _ = remove(limit);
-                }
+            keys.journal.atCommit(() -> {
+                var _ = remove(limit);
             });
         }
     }

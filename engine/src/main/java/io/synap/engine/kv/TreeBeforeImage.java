@@ -21,6 +21,9 @@ final class TreeBeforeImage implements UndoJournal.Entry {
     /** The approximate heap size of a {@link Change} and of its array's header. */
     private static final int CHANGE_BYTES = 64;
 
+    /** The approximate size of the pages that a write copies once the roots are retained. */
+    private static final int COPIED_PATH_BYTES = 16 * 1024;
+
     private static final byte[] NO_ITEM = {};
 
     /** What undoes a change. */
@@ -115,7 +118,7 @@ final class TreeBeforeImage implements UndoJournal.Entry {
 
     /** Whether the next change must be saved. Otherwise the roots are retained when this returns. */
     private boolean savesItems(BTreeCollection trees) {
-        if (keys.journal.bytes() > KeyUndoRecorder.PARTIAL_IMAGES_BYTES_MAX) {
+        if (!hasRoots && keys.undo.tryReserveDuplicate(COPIED_PATH_BYTES)) {
             retainRoots(trees);
         }
         return !hasRoots;

@@ -152,7 +152,7 @@ public final class LargeValueAllocator {
         return next;
     }
 
-    /** Returns the size of the values in the whole pool that only readers still retain. Thread-safe. */
+    /** Returns the size of the values in the whole pool that only readers and undo journals still retain. Thread-safe. */
     public long retainedBytes() {
         return pool.retainedBytes.get();
     }

@@ -184,7 +184,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         byteCounter.add(-bytes(block));
         if (memory.journal.isOpen()) {
             memory.journal.add(() -> insert(number, block));
-            memory.atCommit(() -> memory.nodes.free(block));
+            memory.journal.atCommit(() -> memory.nodes.free(block));
         } else {
             memory.nodes.free(block);
         }

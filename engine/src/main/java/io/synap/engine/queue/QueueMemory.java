@@ -100,7 +100,7 @@ final class QueueMemory {
      */
     void recycle(long message) {
         if (journal.isOpen()) {
-            atCommit(() -> recycle(message));
+            journal.atCommit(() -> recycle(message));
         } else if (spareCount == spareBlocks.length
                 || QueueMessageBlock.isLarge(message)
                 || QueueMessageBlock.length(message) > SPARE_BLOCK_BYTES_MAX) {
@@ -113,23 +113,10 @@ final class QueueMemory {
     /** Frees the block of a message that an operation has copied. A large payload belongs to the copy. */
     void freeReplaced(long message) {
         if (journal.isOpen()) {
-            atCommit(() -> messages.free(message));
+            journal.atCommit(() -> messages.free(message));
         } else {
             messages.free(message);
         }
-    }
-
-    /** Postpones an action until the open journal is committed. A rollback drops it. */
-    void atCommit(Runnable action) {
-        journal.add(new UndoJournal.Entry() {
-            @Override
-            public void rollBack() {}
-
-            @Override
-            public void commit() {
-                action.run();
-            }
-        });
     }
 
     /** Frees a message's block at once, and its payload unless a reader still uses it. */
@@ -154,7 +141,7 @@ final class QueueMemory {
             return;
         }
         journal.add(() -> byteCounter.add(bytes));
-        atCommit(() -> retired.add(new Retired(data, pages.retire())));
+        journal.atCommit(() -> retired.add(new Retired(data, pages.retire())));
     }
 
     /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */

@@ -62,15 +62,7 @@ public final class HistoryFileReferences {
     /** Removes a reference. In a transaction, it still counts until the commit, so that the store keeps the file. */
     public void release(HistoryFileId fileId) {
         if (journal.isOpen()) {
-            journal.add(new UndoJournal.Entry() {
-                @Override
-                public void rollBack() {}
-
-                @Override
-                public void commit() {
-                    release(fileId);
-                }
-            });
+            journal.atCommit(() -> release(fileId));
             return;
         }
         Count count = counts.remove(fileId);

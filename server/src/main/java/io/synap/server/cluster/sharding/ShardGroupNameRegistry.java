@@ -88,7 +88,8 @@ public final class ShardGroupNameRegistry {
             Shard shard = node.engine().shard(index);
             shard.lockForInspection();
             try {
-                if (TopologyChangeExecutor.hasUserData(node, shard)) {
+                // The rollback of a paused script could bring data back.
+                if (shard.hasOpenJournal() || TopologyChangeExecutor.hasUserData(node, shard)) {
                     return false;
                 }
             } finally {
