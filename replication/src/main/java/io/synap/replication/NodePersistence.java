@@ -99,7 +99,7 @@ public final class NodePersistence implements AutoCloseable {
         this.directoryWatch = files.watch(directory, log::failIfFilesMissing);
         historyFiles.onRecovered();
         // A replica is not connected to its primary yet.
-        snapshots.deferPeriodicWhile(options::isReplica);
+        snapshots.keepFallbackWhile(options::isReplica);
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
     }

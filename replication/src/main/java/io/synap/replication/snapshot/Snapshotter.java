@@ -89,7 +89,7 @@ public final class Snapshotter implements AutoCloseable {
     /** Waits until the log has committed and synced every operation that a snapshot contains. */
     private final SnapshotLogBarrier logBarrier;
 
-    private volatile BooleanSupplier isPeriodicDeferred = () -> false;
+    private volatile BooleanSupplier isFallbackNeeded = () -> false;
 
     // Guarded by this.
     private final Queue<Task> tasks = new ArrayDeque<>();
@@ -184,9 +184,14 @@ public final class Snapshotter implements AutoCloseable {
         options = newOptions;
     }
 
-    /** Defers the periodic snapshot while a condition holds, which replaces the previous one. It must not block. */
-    public void deferPeriodicWhile(BooleanSupplier condition) {
-        isPeriodicDeferred = condition;
+    /**
+     * Keeps every earlier state recoverable while a condition holds, unless the disk is full. A snapshot then replaces the
+     * newest one, so that the fallback and its log stay, and none is taken periodically or to delete history files.
+     *
+     * @param condition replaces the previous one; must not block
+     */
+    public void keepFallbackWhile(BooleanSupplier condition) {
+        isFallbackNeeded = condition;
     }
 
     /** Takes a snapshot that includes at least everything applied so far. */
@@ -320,11 +325,13 @@ public final class Snapshotter implements AutoCloseable {
         if (releaseLogOfAbsentReplicas(snapshots)) {
             return true;
         }
+        boolean keepsFallback = keepsFallback();
         // The triggers, in order: log growth, low disk space, reclaimable history files, the retry of a failure, and
         // the periodic interval if anything was written.
         return logGrowthBytes >= options.logBytes()
                 || isDueForDiskSpace(logGrowthBytes, freeDiskBytes)
                 || (retryNanos == 0
+                        && !keepsFallback
                         && HistoryReclaimPolicy.isDue(
                                 historyFiles,
                                 snapshots,
@@ -334,7 +341,7 @@ public final class Snapshotter implements AutoCloseable {
                 || (retryNanos > 0 && nowNanos() - lastAttemptNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedAtLastAttempt
-                        && !isPeriodicDeferred.getAsBoolean()
+                        && !isFallbackNeeded.getAsBoolean()
                         && TimeUnit.NANOSECONDS.toMillis(nowNanos() - lastAttemptNanos) >= options.intervalMillis());
     }
 
@@ -359,7 +366,7 @@ public final class Snapshotter implements AutoCloseable {
      * never reach the size limit, because writes are refused.
      */
     private boolean releaseLogOfAbsentReplicas(List<SnapshotInfo> snapshots) {
-        if (log.capacity() == LogCapacity.ENOUGH && (historyFiles.hasDiskSpace() || !historyFiles.isInUse())) {
+        if (hasDiskSpace()) {
             return false;
         }
         List<String> replicas = log.retentionHolds()
@@ -369,6 +376,14 @@ public final class Snapshotter implements AutoCloseable {
                         + " sync",
                 name));
         return !replicas.isEmpty();
+    }
+
+    private boolean hasDiskSpace() {
+        return log.capacity() == LogCapacity.ENOUGH && (historyFiles.hasDiskSpace() || !historyFiles.isInUse());
+    }
+
+    private boolean keepsFallback() {
+        return isFallbackNeeded.getAsBoolean() && hasDiskSpace();
     }
 
     /** The size of the log that is retained for these snapshots; 0 if it is a single segment. */
@@ -464,16 +479,19 @@ public final class Snapshotter implements AutoCloseable {
             deleteQuietly(temporary);
             throw e;
         }
-        StorageManifest updatedManifest = addToManifest(info);
-        historyFiles.onSnapshotAddedToManifest(snapshotSerial);
+        boolean replacesNewest = keepsFallback();
+        StorageManifest updatedManifest = addToManifest(info, replacesNewest);
+        historyFiles.onSnapshotAddedToManifest(snapshotSerial, replacesNewest);
         deleteObsoleteFiles(updatedManifest);
         return info;
     }
 
-    private StorageManifest addToManifest(SnapshotInfo info) throws IOException {
+    private StorageManifest addToManifest(SnapshotInfo info, boolean replacesNewest) throws IOException {
         long segment = log.syncedFilePosition().segment();
         try {
-            return manifest.change(m -> m.withSnapshot(info).withSegmentAtLeast(segment));
+            return manifest.change(m -> (replacesNewest ? m.withoutNewestSnapshot() : m)
+                    .withSnapshot(info)
+                    .withSegmentAtLeast(segment));
         } catch (IOException e) {
             // The write may have failed after the manifest was replaced. A restart could then find either version, so
             // delete the snapshot only if the manifest on disk does not list it.

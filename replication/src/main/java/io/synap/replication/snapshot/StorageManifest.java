@@ -211,6 +211,10 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
         return new StorageManifest(histories, retained, segmentAtLeast);
     }
 
+    StorageManifest withoutNewestSnapshot() {
+        return withSnapshots(snapshots.stream().skip(1).toList());
+    }
+
     public StorageManifest withSnapshots(List<SnapshotInfo> newSnapshots) {
         return new StorageManifest(histories, newSnapshots, segmentAtLeast);
     }

@@ -637,9 +637,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         }
     }
 
-    /** Records that the snapshot with this serial number was added to the manifest. */
-    public void onSnapshotAddedToManifest(long snapshotSerial) {
-        table.onSnapshotAddedToManifest(snapshotSerial);
+    /** Records that the snapshot with this serial number was added to the manifest, or has replaced its newest one. */
+    public void onSnapshotAddedToManifest(long snapshotSerial, boolean replacesNewest) {
+        table.onSnapshotAddedToManifest(snapshotSerial, replacesNewest);
     }
 
     /** Records that a running server attempts a snapshot. */

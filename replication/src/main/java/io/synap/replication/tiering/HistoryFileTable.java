@@ -418,9 +418,11 @@ final class HistoryFileTable {
                 state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
     }
 
-    /** Records that a snapshot was added to the manifest, which keeps the last two. */
-    synchronized void onSnapshotAddedToManifest(long snapshotSerial) {
-        olderSnapshotSerial = newerSnapshotSerial;
+    /** Records that a snapshot was added to the manifest, which keeps two. */
+    synchronized void onSnapshotAddedToManifest(long snapshotSerial, boolean replacesNewest) {
+        if (!replacesNewest) {
+            olderSnapshotSerial = newerSnapshotSerial;
+        }
         newerSnapshotSerial = snapshotSerial;
         signal();
     }

@@ -110,6 +110,8 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     private ReplicationReceiver follow() throws IOException {
+        // As a server does once its replica is connected.
+        replica.persistence().snapshots().keepFallbackWhile(() -> false);
         ReplicaOfState replicaOf = ReplicaOfState.load(replicaFiles, REPLICA, FOLLOWING.primary());
         if (replaces) {
             replicaOf = replicaOf.withPrimary(FOLLOWING.primary(), true);

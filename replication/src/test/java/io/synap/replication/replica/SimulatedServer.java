@@ -119,6 +119,7 @@ final class SimulatedServer {
             state.close();
             throw e;
         }
+        persistence().snapshots().keepFallbackWhile(this::isDisconnectedReplica);
         HashSeed.write(files, DIRECTORY, seed);
         engine = state;
         ReplicationStorage storage = persistence().replicationStorage(seed);
@@ -264,6 +265,10 @@ final class SimulatedServer {
     /** Changes one bit of a segment or a snapshot. */
     void damage() throws IOException {
         damaged |= files.flipAny(DIRECTORY, Map.of(), random) != null;
+    }
+
+    private boolean isDisconnectedReplica() {
+        return follower != null && follower.status().stage() == PrimaryStatus.Stage.CONNECTING;
     }
 
     /** As {@link #damage}, until the server stops. */

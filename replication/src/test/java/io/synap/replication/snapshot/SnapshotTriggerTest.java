@@ -52,6 +52,35 @@ final class SnapshotTriggerTest {
     }
 
     @Test
+    void requestedSnapshotsKeepTheFallbackWhileItIsNeeded() throws IOException {
+        try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
+            Snapshotter snapshots = node.persistence().snapshots();
+            AtomicBoolean isDisconnected = new AtomicBoolean();
+            snapshots.keepFallbackWhile(isDisconnected::get);
+            SnapshotInfo fallback = writeAndSave(node);
+            var _ = writeAndSave(node);
+
+            isDisconnected.set(true);
+            var _ = writeAndSave(node);
+            SnapshotInfo newest = writeAndSave(node);
+
+            assertThat(node.persistence().manifest().manifest().snapshots()).containsExactly(newest, fallback);
+            assertThat(files.exists(fallback.path(TestNode.DIRECTORY))).isTrue();
+            assertThat(node.log().oldestSequences().isWithin(fallback.sequences()))
+                    .isTrue();
+
+            isDisconnected.set(false);
+            SnapshotInfo next = writeAndSave(node);
+            assertThat(node.persistence().manifest().manifest().snapshots()).containsExactly(next, newest);
+        }
+    }
+
+    private static SnapshotInfo writeAndSave(TestNode node) {
+        write(node, LOG_BYTES);
+        return node.persistence().snapshots().requestSnapshot().join();
+    }
+
+    @Test
     void snapshotIsNotUsedForRecoveryUntilAllItsWritesAreCommitted() throws IOException {
         AtomicBoolean agreed = new AtomicBoolean();
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {

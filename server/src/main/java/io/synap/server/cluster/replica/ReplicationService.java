@@ -136,7 +136,7 @@ public final class ReplicationService implements ReplicationAdmin {
         listener.start();
         ReplicationStorage storage = dependencies.persistence().storage();
         if (storage != null) {
-            storage.snapshots().deferPeriodicWhile(this::isDisconnectedReplica);
+            storage.snapshots().keepFallbackWhile(this::isDisconnectedReplica);
         }
         isDetached = storage != null
                 && !dependencies.isMember()
@@ -153,7 +153,7 @@ public final class ReplicationService implements ReplicationAdmin {
 
     /**
      * Whether this replica may be about to be promoted. Its older snapshot and its log can then have the only copy of a
-     * shard that was migrating, which a further snapshot would delete.
+     * shard that was migrating.
      */
     private boolean isDisconnectedReplica() {
         return !dependencies.persistence().replicaOfState().isPrimary() && !isConnected();
