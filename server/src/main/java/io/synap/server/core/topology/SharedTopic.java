@@ -36,7 +36,7 @@ public record SharedTopic(
     /**
      * The last alteration of a topic.
      *
-     * @param number orders the states of one topic; 0 if it was never altered
+     * @param number orders the states of one topic; 0 if it was created as a shared topic, and never altered
      * @param previousPartitions the partition count before the alteration
      * @param changes the settings that it applies to the existing partitions
      * @param hasGrownRecently whether a publish that used a lower partition count can still be retried
@@ -66,8 +66,10 @@ public record SharedTopic(
         DELETING
     }
 
+    /** A local topic does not record when it has grown, so it starts with a retry window. */
     public static SharedTopic sharing(Bytes name, long id) {
-        return new SharedTopic(name, State.SHARING, 0, 0, id, NO_SETTINGS);
+        Revision first = new Revision(1, 0, NO_SETTINGS, /* hasGrownRecently= */ true);
+        return new SharedTopic(name, State.SHARING, 0, 0, id, NO_SETTINGS, first);
     }
 
     public SharedTopic active(TopicState stored) {

@@ -49,9 +49,14 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("ci")
 class TopicsAcrossGroupsTest {
+    /** Its key is in partition 1 of 2, and in partition 3 of 4. */
+    private static final String KEYED_EVENT = "'event':'e','key':'account-7'";
+
+    private static final int EARLY_SESSION = 8;
 
     private static TopicCluster cluster;
     private static TwoGroupCluster groups;
+    private static JsonNode replyBeforeGrowth;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
@@ -60,6 +65,9 @@ class TopicsAcrossGroupsTest {
         cluster.ok(1, "POST", "/topics/stored", "{'num_partitions':4,'retention':{'count':50}}");
         cluster.ok(1, "POST", "/consumer-groups/earlier", "{'topic':'stored'}");
         cluster.publish(1, "stored", 3, "before");
+        cluster.ok(1, "POST", "/topics/wider", "{'num_partitions':2}");
+        replyBeforeGrowth = publishNumbered(1, EARLY_SESSION, 1, KEYED_EVENT);
+        cluster.ok(1, "PATCH", "/topics/wider", "{'num_partitions':4}");
         groups.join();
     }
 
@@ -70,6 +78,19 @@ class TopicsAcrossGroupsTest {
 
     private static <T> T join(CompletionStage<T> stage) {
         return stage.toCompletableFuture().join();
+    }
+
+    @Test
+    @Order(0)
+    void retriedPublishIsExecutedOnceAfterGrowthANewShardGroupAndAMigration() {
+        cluster.spread("wider");
+
+        JsonNode retried = publishNumbered(2, EARLY_SESSION, 1, KEYED_EVENT);
+
+        List<Integer> counts = cluster.counts(1, "wider");
+        cluster.ok(1, "DELETE", "/topics/wider", "");
+        assertThat(retried).isEqualTo(replyBeforeGrowth);
+        assertThat(counts).containsExactly(0, 1, 0, 0);
     }
 
     @Test
@@ -114,7 +135,7 @@ class TopicsAcrossGroupsTest {
         cluster.spread("wider");
         groups.move("wider", 1);
         cluster.ok(1, "POST", "/topics/wider", "{'num_partitions':2,'retention':{'count':50}}");
-        String single = "'event':'e','key':'account-7'";
+        String single = KEYED_EVENT;
         String batch = "'events':[{" + single + "},{'event':'e','partition_id':0}]";
         List<JsonNode> replies = List.of(publishNumbered(1, 1, single), publishNumbered(2, 2, batch));
 
@@ -140,8 +161,12 @@ class TopicsAcrossGroupsTest {
     }
 
     private static JsonNode publishNumbered(int group, int number, String fields) {
+        return publishNumbered(group, 7, number, fields);
+    }
+
+    private static JsonNode publishNumbered(int group, int session, int number, String fields) {
         String request = "{'session':'%032x','number':%d,'command':'topic.publish','payload':{'topic':'wider',%s}}"
-                .formatted(7, number, fields);
+                .formatted(session, number, fields);
         JsonNode reply = cluster.ok(group, "POST", "/command", request);
         assertThat(reply.toString()).contains("partition_id");
         return reply.get("payload");
