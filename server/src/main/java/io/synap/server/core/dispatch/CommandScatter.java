@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * Executes the commands that span shard groups and need not be atomic. Each group runs the ordinary handler on its
@@ -128,22 +129,34 @@ public final class CommandScatter {
         return client.isAvailable();
     }
 
-    /** Until the deadline, starts again if a shard migrates meanwhile, so that each is counted once. Thread-safe. */
+    /**
+     * Until the deadline, starts again if a shard migrates meanwhile, so that each is counted once. After it, a group that
+     * does not serve the expected shards is reported as missing. Thread-safe.
+     */
     private CompletableFuture<Value> sumWithRetry(RemoteCommand command, Deadline deadline) {
         boolean isLastAttempt = deadline.isExpired();
         Map<Integer, Long> shardsByGroup = new TreeMap<>();
         // Even without shards, this group supplies the fields of the result.
-        shardsByGroup.put(node.groups().ownGroup(), 0L);
+        int ownGroup = node.groups().ownGroup();
+        shardsByGroup.put(ownGroup, 0L);
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             shardsByGroup.merge(node.groups().owner(shard), 1L << shard, Long::sum);
         }
+        BooleanSupplier servesOwnShards =
+                () -> node.groups().servedShards() == shardsByGroup.getOrDefault(ownGroup, 0L);
+        boolean servedOwnShards = servesOwnShards.getAsBoolean();
         CompletableFuture<PartialGather<byte[]>> parts = PartialGather.start(
                 node.groups(),
                 shardsByGroup.keySet(),
                 CommandRpcs.EXECUTE.asRead(),
-                group -> isLastAttempt ? command : command.withServedShards(shardsByGroup.getOrDefault(group, 0L)),
-                code -> code == ErrorCode.CROSS_SLOT);
-        return parts.thenApply(CommandScatter::mergeStatistics)
+                group -> isLastAttempt && group == ownGroup
+                        ? command
+                        : command.withServedShards(shardsByGroup.getOrDefault(group, 0L)),
+                code -> !isLastAttempt && code == ErrorCode.CROSS_SLOT);
+        return parts.thenApply(gathered -> !isLastAttempt || (servedOwnShards && servesOwnShards.getAsBoolean())
+                        ? gathered
+                        : gathered.withMissing(ownGroup))
+                .thenApply(CommandScatter::mergeStatistics)
                 .exceptionallyComposeAsync(
                         failure -> !isLastAttempt
                                         && failure.getCause() instanceof SynapException e

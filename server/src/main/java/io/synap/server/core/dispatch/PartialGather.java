@@ -16,12 +16,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The responses of the available shard groups, for a command that must work during an outage. Immutable.
  *
  * @param responses by group number
- * @param missingGroups the requested groups without a response, in ascending order
+ * @param missingGroups the requested groups without a complete response, in ascending order
  */
 public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingGroups) {
     /** Long enough to replace a pooled connection to a former leader. */
@@ -71,6 +72,13 @@ public record PartialGather<R>(Map<Integer, R> responses, List<Integer> missingG
                             .toList();
                     return new PartialGather<R>(results, missing);
                 });
+    }
+
+    /** Also names a group whose response is incomplete. */
+    PartialGather<R> withMissing(int group) {
+        return new PartialGather<>(
+                responses,
+                Stream.concat(missingGroups.stream(), Stream.of(group)).sorted().toList());
     }
 
     /** Whether another group has a known leader, and recognizes this group. */

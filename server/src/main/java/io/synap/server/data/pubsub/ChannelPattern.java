@@ -9,6 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -158,6 +159,16 @@ public final class ChannelPattern {
             case GLOB -> glob(name);
             case SHARD_CHANNEL -> shardChannel(name);
         };
+    }
+
+    /** Returns a hash of 63 bits, followed by a bit for {@link #isExact}. It must be the same in all versions. */
+    long fingerprint() {
+        UUID hash = UUID.nameUUIDFromBytes((kind.name() + ' ' + latin1).getBytes(StandardCharsets.ISO_8859_1));
+        return (hash.getMostSignificantBits() ^ hash.getLeastSignificantBits()) << 1 | (isExact() ? 1 : 0);
+    }
+
+    static boolean isExactFingerprint(long fingerprint) {
+        return (fingerprint & 1) == 1;
     }
 
     boolean isExact() {

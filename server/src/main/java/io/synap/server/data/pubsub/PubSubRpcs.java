@@ -106,7 +106,16 @@ final class PubSubRpcs {
             Effect.NONE,
             Idempotence.IDEMPOTENT,
             fields(ReportRequest.class, PATTERN.withPresenceFlag(), INT64),
-            fields(SubscriptionReport.class, INT64, INT64, INT64, INT64, INT32, INT32, RpcCodec.mapOf(PATTERN, INT32)));
+            fields(
+                    SubscriptionReport.class,
+                    INT64,
+                    INT64,
+                    INT64,
+                    INT64,
+                    INT32,
+                    INT32,
+                    RpcCodec.mapOf(PATTERN, INT32),
+                    RpcCodec.BYTES.optional()));
 
     private PubSubRpcs() {}
 

@@ -1,13 +1,18 @@
 package io.synap.server.data.pubsub;
 
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.dispatch.PartialGather;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -16,6 +21,8 @@ import java.util.stream.Stream;
  * @param patterns the requested channels with their subscription counts, and wildcard patterns with 0
  * @param omittedChannels the requested channels that did not fit into {@code patterns}
  * @param omittedWildcards the same for wildcard patterns
+ * @param omittedFingerprints the {@link ChannelPattern#fingerprint}s of the omitted patterns, as far as they fit, if the
+ *     request has no filter. Version 1.2 ignores this field
  */
 record SubscriptionReport(
         long subscriptions,
@@ -24,25 +31,62 @@ record SubscriptionReport(
         long slowConsumers,
         int omittedChannels,
         int omittedWildcards,
-        Map<ChannelPattern, Integer> patterns) {
-    static final SubscriptionReport EMPTY = new SubscriptionReport(0, 0, 0, 0, 0, 0, Map.of());
+        Map<ChannelPattern, Integer> patterns,
+        Optional<Bytes> omittedFingerprints) {
+    static final SubscriptionReport EMPTY = new SubscriptionReport(0, 0, 0, 0, 0, 0, Map.of(), Optional.empty());
 
-    /** The limit for the {@link ChannelPattern#heapBytes} in the reports of all groups together. */
+    /** The limit for the {@link ChannelPattern#heapBytes} in the reports of all groups, and for their fingerprints. */
     static final long BYTES_MAX = 8L << 20;
 
-    /** The sum of the reports, and the groups that it does not fully cover. */
+    /**
+     * The sum of the reports, and the groups that it does not fully cover. The sum counts an omitted pattern once, and only
+     * if neither this group nor a report names it.
+     */
     record Merged(SubscriptionReport sum, List<Integer> missingGroups) {}
 
-    /** @param needsNames whether a group that has omitted channels counts as missing */
-    static Merged merge(PartialGather<SubscriptionReport> reports, boolean needsNames) {
+    /** A group is missing if it has omitted a pattern without a fingerprint. */
+    static Merged merge(PartialGather<SubscriptionReport> reports, Stream<ChannelPattern> ownPatterns) {
         Set<Integer> missing = new TreeSet<>(reports.missingGroups());
         reports.responses().forEach((group, report) -> {
-            if (needsNames && report.omittedChannels() > 0) {
+            if (report.fingerprints().count() < report.omittedChannels() + report.omittedWildcards()) {
                 missing.add(group);
             }
         });
-        return new Merged(
-                reports.responses().values().stream().reduce(EMPTY, SubscriptionReport::plus), List.copyOf(missing));
+        Collection<SubscriptionReport> responses = reports.responses().values();
+        SubscriptionReport sum = responses.stream().reduce(EMPTY, SubscriptionReport::plus);
+        long[] omitted = responses.stream()
+                .flatMapToLong(SubscriptionReport::fingerprints)
+                .sorted()
+                .toArray();
+        return new Merged(omitted.length == 0 ? sum : sum.withOmitted(omitted, ownPatterns), List.copyOf(missing));
+    }
+
+    private LongStream fingerprints() {
+        ByteBuffer encoded =
+                ByteBuffer.wrap(omittedFingerprints.map(Bytes::toArray).orElse(new byte[0]));
+        return LongStream.range(0, encoded.capacity() / Long.BYTES).map(i -> encoded.getLong((int) i * Long.BYTES));
+    }
+
+    /** Counts the distinct patterns among the sorted fingerprints that are not known by name. */
+    private SubscriptionReport withOmitted(long[] omitted, Stream<ChannelPattern> ownPatterns) {
+        long[] named = Stream.concat(ownPatterns, patterns.keySet().stream())
+                .mapToLong(ChannelPattern::fingerprint)
+                .sorted()
+                .toArray();
+        int channels = 0;
+        int wildcards = 0;
+        for (int i = 0; i < omitted.length; i++) {
+            if ((i > 0 && omitted[i] == omitted[i - 1]) || Arrays.binarySearch(named, omitted[i]) >= 0) {
+                continue;
+            }
+            if (ChannelPattern.isExactFingerprint(omitted[i])) {
+                channels++;
+            } else {
+                wildcards++;
+            }
+        }
+        return new SubscriptionReport(
+                subscriptions, published, delivered, slowConsumers, channels, wildcards, patterns, Optional.empty());
     }
 
     /** Creates the report of this group, on its leader. */
@@ -51,7 +95,8 @@ record SubscriptionReport(
         long bytes = 0;
         int omittedChannels = 0;
         int omittedWildcards = 0;
-        for (ChannelPattern pattern : select(pubSub, request.filter()).toList()) {
+        List<ChannelPattern> selected = select(pubSub, request.filter()).toList();
+        for (ChannelPattern pattern : selected) {
             bytes += pattern.heapBytes();
             if (bytes <= request.bytesMax()) {
                 patterns.put(
@@ -70,7 +115,18 @@ record SubscriptionReport(
                 pubSub.slowConsumerCount(),
                 omittedChannels,
                 omittedWildcards,
-                patterns);
+                patterns,
+                request.filter().isPresent() || omittedChannels + omittedWildcards == 0
+                        ? Optional.empty()
+                        : Optional.of(fingerprintsOfLast(selected, omittedChannels + omittedWildcards, request)));
+    }
+
+    private static Bytes fingerprintsOfLast(List<ChannelPattern> selected, int count, PubSubRpcs.ReportRequest request) {
+        int fitting = (int) Math.min(count, request.bytesMax() / Long.BYTES);
+        ByteBuffer encoded = ByteBuffer.allocate(fitting * Long.BYTES);
+        selected.subList(selected.size() - fitting, selected.size())
+                .forEach(pattern -> encoded.putLong(pattern.fingerprint()));
+        return Bytes.of(encoded.array());
     }
 
     private static Stream<ChannelPattern> select(PubSubService pubSub, Optional<ChannelPattern> filter) {
@@ -86,7 +142,8 @@ record SubscriptionReport(
                 .filter(pattern -> pattern.kind() == ChannelPattern.Kind.CHANNEL && glob.matches(pattern.latin1()));
     }
 
-    SubscriptionReport plus(SubscriptionReport other) {
+    /** Adds the counters and the named patterns. */
+    private SubscriptionReport plus(SubscriptionReport other) {
         Map<ChannelPattern, Integer> merged = new HashMap<>(patterns);
         other.patterns.forEach((pattern, count) -> merged.merge(pattern, count, Integer::sum));
         return new SubscriptionReport(
@@ -94,9 +151,10 @@ record SubscriptionReport(
                 published + other.published,
                 delivered + other.delivered,
                 slowConsumers + other.slowConsumers,
-                omittedChannels + other.omittedChannels,
-                omittedWildcards + other.omittedWildcards,
-                merged);
+                /* omittedChannels= */ 0,
+                /* omittedWildcards= */ 0,
+                merged,
+                Optional.empty());
     }
 
     /** The reported channels, or wildcard patterns, that have no subscriber in this group. */

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
 import io.synap.server.core.dispatch.RemoteCommand;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -195,6 +197,20 @@ class RemoteCommandsTest {
     }
 
     @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void statisticsNameTheGroupThatLacksAShardInALongCutover() throws Exception {
+        // The target is down, so the cutover cannot end.
+        groups.stop(3);
+        int shard = TestCluster.shardOf("leaving");
+        new ShardMigrationCommitter(groups.node(1))
+                .setPlacement(shard, ShardPlacement.INITIAL, new ShardPlacement(ShardPlacement.State.LEAVING, 3, 1));
+
+        for (int group = 1; group <= 2; group++) {
+            assertThat(text(groups.command(group, "kv.stats", "{}"))).endsWith("'missing_groups':[1,3]}");
+        }
+    }
+
+    @Test
     @Order(0) // The extensions subscribe to channels once they run.
     void publishAndChannelListsCountTheSubscribersOfAllGroups() throws InterruptedException {
         try (JsonWebSocketClient second = groups.socket(2, null);
@@ -250,7 +266,7 @@ class RemoteCommandsTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE - 2)
+    @Order(Integer.MAX_VALUE - 3)
     @Tag("nightly")
     void deletionReportsThatItIsPartialWhileAGroupIsDown() {
         groups.stop(3);
@@ -263,7 +279,7 @@ class RemoteCommandsTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE - 1)
+    @Order(Integer.MAX_VALUE - 2)
     void groupThatIsDownAffectsOnlyItsOwnKeys() {
         groups.stop(3);
         assertThat(text(groups.command(1, "script.load", "{'script':'return 1'}")))

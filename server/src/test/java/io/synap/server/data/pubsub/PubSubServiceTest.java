@@ -11,6 +11,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
+import io.synap.server.core.dispatch.PartialGather;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -115,6 +117,23 @@ class PubSubServiceTest {
             on(first, () -> true);
             on(second, () -> true);
         }
+    }
+
+    @Test
+    void statisticsCountAChannelOnceThatSeveralReportsOmit() {
+        Reader reader = new Reader(first);
+        Stream.of("a", "b", "c", "d.*").forEach(name -> subscribe(reader, ChannelPattern.levels(name), null));
+        // This size fits four fingerprints, and no name.
+        SubscriptionReport report = SubscriptionReport.of(pubSub, new PubSubRpcs.ReportRequest(Optional.empty(), 32));
+        SubscriptionReport cut = SubscriptionReport.of(pubSub, new PubSubRpcs.ReportRequest(Optional.empty(), 24));
+
+        SubscriptionReport.Merged merged = SubscriptionReport.merge(
+                new PartialGather<>(Map.of(2, report, 3, report, 4, cut), List.of()),
+                Stream.of(ChannelPattern.levels("a")));
+
+        assertThat(merged.sum().omittedChannels()).isEqualTo(2);
+        assertThat(merged.sum().omittedWildcards()).isEqualTo(1);
+        assertThat(merged.missingGroups()).containsExactly(4);
     }
 
     @Test
