@@ -21,6 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * </ul>
  *
  * <p>A single client never waits, and neither does a large entry.
+ *
+ * <p>Reads share a round of heartbeats in the same way: the next round waits for the previous one. A write never waits for
+ * such a round.
  */
 final class RaftProposalPacer {
     static final int LARGE_BYTES = 64 << 10;
@@ -44,7 +47,11 @@ final class RaftProposalPacer {
     /** The most small entries in flight, unless a commit is slow. Written under this. */
     private volatile int overlapMax = 1;
 
+    /** The log position of the round of heartbeats that reads wait for; 0 for none. Written under this. */
+    private volatile long confirmingPosition;
+
     // Guarded by this.
+    private long nextConfirmationNanos;
     private long spacingNanos;
     private int inFlight;
     private long proposedNanos;
@@ -78,10 +85,22 @@ final class RaftProposalPacer {
 
     synchronized void onProposed(long now) {
         inFlight++;
+        confirmingPosition = 0;
         proposedNanos = now;
         proposedRecords = waitingRecords.getAndSet(0);
         allExpectedArrived = expectedRecords > 1 && proposedRecords >= expectedRecords;
         expectedRecords = 0;
+    }
+
+    synchronized void onConfirmationRequested(long position, long now) {
+        confirmingPosition = position;
+        nextConfirmationNanos = now + (overlapMax == 1 ? SLOW_NANOS : spacingNanos);
+    }
+
+    synchronized void onConfirmed(long position) {
+        if (position >= confirmingPosition) {
+            confirmingPosition = 0;
+        }
     }
 
     /** Records a commit. Must be called before the entry's clients get their replies. */
@@ -101,8 +120,14 @@ final class RaftProposalPacer {
                 : expectedRecords > 0 && now - lingerEndNanos < 0;
     }
 
-    /** Returns whether a lingering entry has collected enough records or bytes. Takes no lock. */
+    /**
+     * Returns whether a lingering entry has collected enough records or bytes, or a write has joined the reads that wait
+     * for their round. Takes no lock.
+     */
     boolean endsLinger(long waitingBytes) {
+        if (confirmingPosition != 0 && waitingRecords.get() > 0) {
+            return true;
+        }
         long expected = expectedRecords;
         return expected > 0 && (waitingRecords.get() >= expected || waitingBytes >= LARGE_BYTES);
     }
@@ -111,6 +136,9 @@ final class RaftProposalPacer {
     synchronized long delayNanos(long waitingBytes, long now) {
         if (waitingBytes >= LARGE_BYTES) {
             return 0;
+        }
+        if (confirmingPosition != 0 && waitingRecords.get() == 0 && now - nextConfirmationNanos < 0) {
+            return nextConfirmationNanos - now;
         }
         if (inFlight > 0 && inFlight < overlapMax) {
             return Math.clamp(proposedNanos + spacingNanos - now, 0, WAIT_STEP_NANOS);

@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The leader executes an operation first, and then appends it here. A proposer thread batches the records into Raft
  * entries. When an entry is committed, every member appends its records to its local {@link OperationLog}, which holds
  * only committed operations. Followers also execute them. The leader advances {@link #synced}, which releases the
- * replies. Reads are linearizable through a leader lease, or else wait for the commit of a {@link #readBarrier}.
+ * replies.
+ *
+ * <p>Reads are linearizable, because each waits until a quorum has confirmed the leadership after its {@link #readBarrier}.
+ * The commit of a later entry does that, or else a round of heartbeats, as in the ReadIndex of Ongaro's dissertation
+ * (section 6.4). With a leader lease, reads need no barrier for a short time after each commit.
  *
  * <p>An entry contains several records, or a chunk of a large one:
  *
@@ -44,6 +48,15 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     @FunctionalInterface
     public interface Proposer {
         void propose(byte[] entry);
+
+        /**
+         * Starts a round of heartbeats, which ends in {@link #onLeadershipConfirmed} for this log position or a later one.
+         *
+         * @return false if no heartbeats can confirm this term, so that an entry must be proposed
+         */
+        default boolean confirmLeadership(long term, long position) {
+            return false;
+        }
     }
 
     /** Executes the leader's operations on a follower, and appends them with {@link #appendReplayed}. */
@@ -108,6 +121,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
     private long inFlightBytes; // guarded by inFlight
 
+    /** The last read barrier that heartbeats have confirmed. Guarded by {@link #inFlight}. */
+    private long confirmedPosition;
+
     /** The largest record that was refused for lack of disk space since the last {@link #takeRefusedBytes}. */
     private final AtomicLong refusedBytes = new AtomicLong();
 
@@ -119,10 +135,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     // Confined to the thread that proposes.
     private @Nullable RaftEntryBatcher batcher;
     private long lastProposedNumber;
+    private boolean hasProposedAsLeader;
 
     /**
      * The log position before which everything is committed. A log position counts the bytes that were added to the
-     * append buffer.
+     * append buffer. Written under {@link #inFlight}.
      */
     private volatile long commitPosition;
 
@@ -171,6 +188,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         transferBarrier = 0;
         batcher = new RaftEntryBatcher(appendBuffer, ENTRY_BYTES_MAX);
         lastProposedNumber = lastNumberInTerm;
+        hasProposedAsLeader = false;
         proposer = raftProposer;
         startProposing();
     }
@@ -273,7 +291,10 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      */
     public void completeTransferAsFollower() {
         // A read may have appended its barrier after the transfer barrier.
-        commitPosition = appendBuffer.appendBarrier();
+        long position = appendBuffer.appendBarrier();
+        synchronized (inFlight) {
+            advanceCommitPosition(position);
+        }
         transferBarrier = 0;
         notifyCommitted();
     }
@@ -304,6 +325,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         if (entry == null) {
             return false;
         }
+        if (entry.length == HEADER_BYTES && tryConfirmByHeartbeats(currentProposer)) {
+            appendBuffer.wakeCapacityWaiters();
+            return true;
+        }
+        hasProposedAsLeader = true;
         lastProposedNumber++;
         long count;
         synchronized (inFlight) {
@@ -318,6 +344,35 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         currentProposer.propose(entry);
         appendBuffer.wakeCapacityWaiters();
         return true;
+    }
+
+    /**
+     * Has heartbeats confirm a batch that contains only read barriers. A lease needs an entry instead, because the next
+     * leader counts the lease from its last entry. So does the first batch, because joining members wait for a commit.
+     */
+    private boolean tryConfirmByHeartbeats(Proposer currentProposer) {
+        if (leaseNanos != 0 || !hasProposedAsLeader) {
+            return false;
+        }
+        long position = appendBuffer.ring.consumed();
+        pacer.onConfirmationRequested(position, System.nanoTime());
+        return currentProposer.confirmLeadership(leaderTerm, position);
+    }
+
+    /**
+     * Releases the reads up to a log position, once the entries before it are committed. A quorum must have accepted this
+     * member as the leader of the term after {@link Proposer#confirmLeadership} for that position.
+     */
+    public void onLeadershipConfirmed(long term, long position) {
+        synchronized (inFlight) {
+            if (term != leaderTerm || failure.isSet() || position <= confirmedPosition) {
+                return;
+            }
+            confirmedPosition = position;
+            pacer.onConfirmed(position);
+            advanceCommitPosition(commitPosition);
+        }
+        wakeProposerAndNotifyCommitted();
     }
 
     /** Whether this member is about to propose another entry. */
@@ -393,24 +448,36 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     /** Handles the commit of the oldest proposal: extends the read lease, and advances the commit position. */
     private void completeProposal(long number) {
-        Proposal committed;
         synchronized (inFlight) {
-            committed = inFlight.remove();
+            Proposal committed = inFlight.element();
+            if (committed.number() != number) {
+                throw new IllegalStateException("entry " + number + " was committed before " + committed.number());
+            }
+            inFlight.remove();
             inFlightBytes -= committed.bytes();
+            leaseEndNanos = committed.proposedNanos() + leaseNanos;
+            pacer.onCommitted(System.nanoTime());
+            advanceCommitPosition(committed.endPosition());
         }
-        if (committed.number() != number) {
-            throw new IllegalStateException("entry " + number + " was committed before " + committed.number());
-        }
-        leaseEndNanos = committed.proposedNanos() + leaseNanos;
-        pacer.onCommitted(System.nanoTime());
-        commitPosition = committed.endPosition();
+        wakeProposerAndNotifyCommitted();
+    }
+
+    /**
+     * Advances to a committed position, and on to the confirmed read barriers unless an uncommitted entry precedes them.
+     * The caller holds the monitor of {@link #inFlight}.
+     */
+    private void advanceCommitPosition(long position) {
+        Proposal oldest = inFlight.peek();
+        boolean reachesConfirmed = oldest == null || oldest.endPosition() > confirmedPosition;
+        commitPosition = Math.max(Math.max(commitPosition, position), reachesConfirmed ? confirmedPosition : 0);
+        inFlight.notifyAll();
+    }
+
+    private void wakeProposerAndNotifyCommitted() {
         if (appendBuffer.waitingBytes() > 0) {
             appendBuffer.wakeConsumer();
         }
         notifyCommitted();
-        synchronized (inFlight) {
-            inFlight.notifyAll();
-        }
     }
 
     private void notifyCommitted() {
@@ -568,12 +635,12 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             // This leader has stepped down and another may already have written, so the read must never complete.
             return Long.MAX_VALUE;
         }
-        if (System.nanoTime() - leaseEndNanos < 0) {
+        if (leaseNanos != 0 && System.nanoTime() - leaseEndNanos < 0) {
             return 0;
         }
         position = lastReadBarrier;
-        // The lease has expired, so the read waits for the commit of a barrier (an empty marker), which confirms the
-        // leadership. Reads share a barrier that has not been proposed yet.
+        // The read waits until a quorum has confirmed a barrier (an empty marker). Reads share a barrier that the
+        // proposer has not taken yet.
         if (position <= appendBuffer.ring.consumed()) {
             position = appendBuffer.appendBarrier();
             lastReadBarrier = position;

@@ -2,10 +2,13 @@ package io.synap.replication.raft;
 
 import io.synap.replication.log.ReplicatedLog;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
@@ -14,6 +17,7 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Sends the leader's entries to one follower. One thread sends; any thread can notify it.
  *
  * <p>Ratis sends the commit index only with the next entry or the periodic heartbeat, so a follower would apply the last write of a
- * burst half a second late. This class sends a heartbeat for a commit that no entry follows. It also bounds the bytes in flight, and
- * reports the follower's replies to the {@link QuorumRoundTrip}.
+ * burst half a second late. This class sends a heartbeat for a commit that no entry follows. It also bounds the bytes in flight,
+ * sends the heartbeats of the {@link LeadershipConfirmer}, and reports the follower's replies to the {@link QuorumRoundTrip}.
  */
 final class RaftLogAppender extends GrpcLogAppender {
     /**
@@ -37,6 +41,9 @@ final class RaftLogAppender extends GrpcLogAppender {
 
     /** Null if the state machine is not a {@link RaftStateMachine}. */
     private final @Nullable ReplicatedLog log;
+
+    /** Null if {@link #log} is. */
+    private final LeadershipConfirmer.@Nullable Follower confirmations;
 
     private final QuorumRoundTrip roundTrip;
     private final AppendWindow window = new AppendWindow();
@@ -55,10 +62,37 @@ final class RaftLogAppender extends GrpcLogAppender {
     private volatile long announcedIndex = -1;
 
     RaftLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower, QuorumRoundTrip roundTrip) {
-        super(server, leader, follower);
+        super(server, new ReplyObservingLeaderState(leader), follower);
         this.roundTrip = roundTrip;
         this.measuredSendTime = follower.getLastRespondedAppendEntriesSendTime();
-        this.log = server.getStateMachine() instanceof RaftStateMachine stateMachine ? stateMachine.log() : null;
+        if (server.getStateMachine() instanceof RaftStateMachine stateMachine) {
+            this.log = stateMachine.log();
+            this.confirmations = stateMachine
+                    .leadershipConfirmer()
+                    .addFollower(follower.getId(), server.getInfo().getCurrentTerm(), signal::signal);
+        } else {
+            this.log = null;
+            this.confirmations = null;
+        }
+    }
+
+    @Override
+    public CompletableFuture<LifeCycle.State> stopAsync() {
+        if (confirmations != null) {
+            confirmations.remove();
+        }
+        return super.stopAsync();
+    }
+
+    /** Called before {@link #notifyLogAppender} for each reply of the follower. */
+    void onReply(AppendEntriesReplyProto reply) {
+        if (confirmations != null && reply.getResult() == AppendResult.SUCCESS) {
+            confirmations.onAccepted(reply.getServerReply().getCallId());
+        }
+    }
+
+    private boolean needsConfirmation() {
+        return confirmations != null && confirmations.needsHeartbeat();
     }
 
     /** Unwraps the {@link RaftTermGuard} proxy around the server's transport, which Ratis would fail to cast. */
@@ -80,6 +114,9 @@ final class RaftLogAppender extends GrpcLogAppender {
         }
         if (request != null && request.getEntriesCount() == 0) {
             lastHeartbeatNanos = System.nanoTime();
+            if (confirmations != null) {
+                confirmations.beforeHeartbeat(callId);
+            }
         } else if (request != null) {
             if (!hasPendingDataRequests()) {
                 window.clear();
@@ -159,7 +196,7 @@ final class RaftLogAppender extends GrpcLogAppender {
     @Override
     public void notifyLogAppender() {
         measureLastReply();
-        if (!isRunning() || shouldSendAppendEntries() || needsCommitIndex()) {
+        if (!isRunning() || shouldSendAppendEntries() || needsCommitIndex() || needsConfirmation()) {
             signal.signal();
         }
     }
@@ -205,6 +242,12 @@ final class RaftLogAppender extends GrpcLogAppender {
 
         @Override
         public boolean await(long time, TimeUnit unit) throws InterruptedException {
+            if (needsConfirmation()) {
+                // Only this thread triggers it, because Ratis forgets a trigger that comes while it sends a request.
+                triggerHeartbeat();
+                var _ = signals.drainPermits();
+                return true;
+            }
             if (System.nanoTime() - lastHeartbeatNanos >= PROBE_NANOS && hasPendingDataRequests()) {
                 triggerHeartbeat();
             }

@@ -561,6 +561,16 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
+    @Override
+    public boolean confirmLeadership(long term, long position) {
+        try {
+            return stateMachine.leadershipConfirmer().tryStartRound(term, position);
+        } catch (RuntimeException e) {
+            log.stepDown(e);
+            return false;
+        }
+    }
+
     /**
      * Steps down if a proposal has failed. A successful reply is ignored, because commits arrive through the state
      * machine.

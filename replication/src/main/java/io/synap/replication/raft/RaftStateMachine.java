@@ -84,6 +84,7 @@ public final class RaftStateMachine extends BaseStateMachine {
 
     private final RaftGroupClient group;
     private final ReplicatedLog log;
+    private final LeadershipConfirmer leadershipConfirmer;
     private final FileStore files;
     private final Path directory;
     private final ReplicatedLog.Replayer replayer;
@@ -156,6 +157,7 @@ public final class RaftStateMachine extends BaseStateMachine {
         this.entryBytesMin = CHECKPOINT_BYTES / group.provider().checkpointEntries();
         this.group = group;
         this.log = log;
+        this.leadershipConfirmer = new LeadershipConfirmer(log, this::division);
         this.files = files;
         this.directory = directory;
         this.replayer = replayer;
@@ -387,6 +389,11 @@ public final class RaftStateMachine extends BaseStateMachine {
     /** Returns the log to which this state machine passes the committed entries. */
     public ReplicatedLog log() {
         return log;
+    }
+
+    /** The rounds of heartbeats for reads, which the leader's appenders send. */
+    public LeadershipConfirmer leadershipConfirmer() {
+        return leadershipConfirmer;
     }
 
     @Override

@@ -49,6 +49,10 @@ final class ReplicatedLogTest {
         }
 
         Member(long seed, boolean stepped) throws IOException {
+            this(seed, stepped, ReplicatedLog.LEASE_NANOS_MAX);
+        }
+
+        Member(long seed, boolean stepped, long leaseNanos) throws IOException {
             WalOptions options =
                     new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000, stepped);
             own = WalFiles.open(
@@ -61,7 +65,7 @@ final class ReplicatedLogTest {
                     ShardSequenceVector.ZERO,
                     Clock.systemUTC(),
                     new Random(seed));
-            log = new ReplicatedLog(own, options, ShardSequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
+            log = new ReplicatedLog(own, options, ShardSequenceVector.ZERO, leaseNanos);
         }
 
         /** Executes a write as a leader does; returns the position that it waits for. */
@@ -368,6 +372,69 @@ final class ReplicatedLogTest {
             member.log.becomeLeader(TERM + 2, proposed::add);
 
             assertThat(member.log.readBarrier()).isGreaterThan(member.log.synced());
+        }
+    }
+
+    /** Returns a leader without a lease, whose first entry is committed. The test confirms its rounds of heartbeats. */
+    private Member leaderWithHeartbeats(List<Long> rounds) throws Exception {
+        Member member = new Member(3, true, 0);
+        member.log.becomeLeader(TERM, new ReplicatedLog.Proposer() {
+            @Override
+            public void propose(byte[] entry) {
+                proposed.add(entry);
+            }
+
+            @Override
+            public boolean confirmLeadership(long term, long position) {
+                return rounds.add(position);
+            }
+        });
+        long first = proposeRead(member);
+        assertThat(rounds).as("the first barrier needs an entry").isEmpty();
+        member.agree(TERM, next());
+        assertThat(member.log.synced()).isEqualTo(first);
+        return member;
+    }
+
+    private static long proposeRead(Member member) {
+        long position = member.log.readBarrier();
+        assertThat(member.log.proposeNextEntry()).isTrue();
+        return position;
+    }
+
+    @Test
+    void readsShareARoundOfHeartbeatsThatBeginsAfterThem() throws Exception {
+        List<Long> rounds = new ArrayList<>();
+        try (Member member = leaderWithHeartbeats(rounds)) {
+            long shared = member.log.readBarrier();
+            assertThat(proposeRead(member)).isEqualTo(shared);
+            long later = proposeRead(member);
+            assertThat(rounds).containsExactly(shared, later);
+            assertThat(proposed).isEmpty();
+
+            member.log.onLeadershipConfirmed(TERM + 1, later);
+            assertThat(member.log.synced()).as("another term confirms nothing").isLessThan(shared);
+            member.log.onLeadershipConfirmed(TERM, shared);
+            assertThat(member.log.synced()).isEqualTo(shared).isLessThan(later);
+            member.log.onLeadershipConfirmed(TERM, later);
+            assertThat(member.log.synced()).isEqualTo(later);
+        }
+    }
+
+    @Test
+    void heartbeatsCommitNoWrite() throws Exception {
+        try (Member member = leaderWithHeartbeats(new ArrayList<>())) {
+            long earlierRead = proposeRead(member);
+            long write = member.write(1, "a", 10);
+            assertThat(member.log.proposeNextEntry()).isTrue();
+            long laterRead = proposeRead(member);
+
+            member.log.onLeadershipConfirmed(TERM, earlierRead);
+            member.log.onLeadershipConfirmed(TERM, laterRead);
+            assertThat(member.log.synced()).isEqualTo(earlierRead).isLessThan(write);
+
+            member.agree(TERM, next());
+            assertThat(member.log.synced()).isEqualTo(laterRead);
         }
     }
 

@@ -94,6 +94,31 @@ final class LeaderTermTest {
     }
 
     @Test
+    void readsNeedAQuorumButNoEntry() throws Exception {
+        InProcessRaftMember leader = awaitLeader(0);
+        leader.log.becomeLeader(leader.term, leader.consensus);
+        writeAgreed(leader);
+        stopMember(next(leader));
+
+        for (int i = 0; i < 2 * LeadershipConfirmer.UNANSWERED_MAX; i++) {
+            long position = leader.log.readBarrier();
+            assertThat(position).isPositive();
+            awaitTrue(() -> leader.log.synced() >= position);
+        }
+        assertThat(leader.log.lastEntryNumber()).isEqualTo(1);
+
+        stopMember(next(leader));
+        long unconfirmed = leader.log.readBarrier();
+        awaitTrue(() -> leader.term == 0);
+        assertThat(leader.log.synced()).isLessThan(unconfirmed);
+    }
+
+    private void stopMember(InProcessRaftMember member) throws IOException {
+        members.remove(member);
+        member.close();
+    }
+
+    @Test
     void leaderStepsDownWhenRaftRejectsItsProposal() throws Exception {
         InProcessRaftMember leader = awaitLeader(0);
         // It has not noticed that another member leads.

@@ -23,7 +23,7 @@ final class ServerSettings {
         return new ServerSettings(Map.of())
                 .with(
                         "server.event_loops=" + oneOf(random, "1", "1", "2", "4"),
-                        "cluster.confirm=" + oneOf(random, "lease", "lease", "lease", "quorum"),
+                        "cluster.confirm=" + oneOf(random, "lease", "lease", "quorum", "quorum"),
                         "cluster.reads=" + oneOf(random, "leader", "member"),
                         "persistence.snapshot.log_bytes=" + oneOf(random, "1mb", "512mb"),
                         "persistence.snapshot.interval_seconds=" + oneOf(random, "7", "30", "3600"));

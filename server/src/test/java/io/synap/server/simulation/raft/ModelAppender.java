@@ -1,5 +1,6 @@
 package io.synap.server.simulation.raft;
 
+import io.synap.replication.raft.LeadershipConfirmer;
 import io.synap.replication.raft.ModelLog;
 import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -31,6 +32,8 @@ final class ModelAppender {
     private final ModelLeader leader;
     private final ModelLog<LogEntryProto> log;
     private final RaftRpcRequestProto header;
+    private final LeadershipConfirmer.Follower confirmations;
+    private long lastCallId;
     private long nextIndex;
     private long announcedCommitIndex = -1;
     private long lastResponseMillis;
@@ -50,6 +53,9 @@ final class ModelAppender {
         this.isStaged = isStaged;
         log = member.log;
         header = member.header(peer);
+        confirmations = member.stateMachine
+                .leadershipConfirmer()
+                .addFollower(peer.getId(), member.term, () -> member.submit(this::sendConfirmation));
         channel = new RpcChannel(member.model.network, peer);
         // A staged member first reports its snapshot, as one does that needs purged entries.
         nextIndex = isStaged ? -1 : log.lastIndex() + 1;
@@ -63,6 +69,7 @@ final class ModelAppender {
 
     void stop() {
         isStopped = true;
+        confirmations.remove();
         channel.reset();
     }
 
@@ -106,6 +113,12 @@ final class ModelAppender {
         }
     }
 
+    private void sendConfirmation() {
+        if (confirmations.needsHeartbeat()) {
+            send(0);
+        }
+    }
+
     private boolean canSend() {
         return !isStopped && !isSuspended;
     }
@@ -135,6 +148,8 @@ final class ModelAppender {
         }
         if (entryCount > 0) {
             outstandingAppends++;
+        } else {
+            confirmations.beforeHeartbeat(lastCallId + 1);
         }
         call(request.build(), firstIndex);
     }
@@ -158,13 +173,14 @@ final class ModelAppender {
 
     private void call(Object request, long firstIndex) {
         int requestEpoch = epoch;
+        long callId = ++lastCallId;
         var _ = channel.call(request)
                 .whenComplete((reply, _) -> member.submit(() -> {
                     if (isStopped || requestEpoch != epoch) {
                         return;
                     }
                     switch (reply) {
-                        case AppendEntriesReplyProto appended -> onAppendReply(appended);
+                        case AppendEntriesReplyProto appended -> onAppendReply(appended, callId);
                         case InstallSnapshotReplyProto notified -> onSnapshotReply(notified);
                         case null, default -> {
                             channel.reset();
@@ -175,7 +191,7 @@ final class ModelAppender {
                 }));
     }
 
-    private void onAppendReply(AppendEntriesReplyProto reply) throws IOException {
+    private void onAppendReply(AppendEntriesReplyProto reply, long callId) throws IOException {
         lastResponseMillis = member.nowMillis();
         switch (reply.getResult()) {
             case SUCCESS -> {
@@ -185,6 +201,8 @@ final class ModelAppender {
                     outstandingAppends--;
                     onMatch(reply.getMatchIndex());
                 }
+                confirmations.onAccepted(callId);
+                sendConfirmation();
             }
             case INCONSISTENCY -> {
                 rewind(reply.getNextIndex());
