@@ -1,5 +1,6 @@
 package io.synap.server.config;
 
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ public final class LiveSettings {
     private static final String ORIGIN_DEFAULT = "default";
     private static final String ORIGIN_CLUSTER = "cluster";
     private static final long COMMIT_TIMEOUT_SECONDS = 60;
+    private static final long JOIN_TIMEOUT_SECONDS = 10;
 
     /** Commits replicated settings in a cluster, without blocking. */
     @FunctionalInterface
@@ -56,11 +58,8 @@ public final class LiveSettings {
     private final @Nullable ConfigSource source;
     private volatile LoadedConfig effective;
 
-    /** Until the node has joined its cluster, changes become pending. */
-    private volatile Replicator replicator = changes -> {
-        applyLocally(changes);
-        return CompletableFuture.completedFuture(null);
-    };
+    /** Completes when the node has joined its cluster. Its client ports open earlier. */
+    private final CompletableFuture<Replicator> replicator = new CompletableFuture<>();
 
     // This server's own settings, without the committed and pending layers. Guarded by this.
     private LoadedConfig local;
@@ -140,7 +139,12 @@ public final class LiveSettings {
             return CompletableFuture.completedFuture(null);
         }
         return replicator
-                .commit(replicated)
+                .copy()
+                .orTimeout(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .exceptionally(_ -> {
+                    throw new SynapException(ErrorCode.NO_LEADER, "this server has not joined its cluster yet");
+                })
+                .thenCompose(joined -> joined.commit(replicated))
                 .thenRun(() -> applyLocally(filterByReplicated(changes, /* replicated= */ false)));
     }
 
@@ -195,9 +199,9 @@ public final class LiveSettings {
         return values;
     }
 
-    /** Sets the replicator that commits replicated settings. */
+    /** Sets the replicator that commits replicated settings, once. */
     public void setReplicator(Replicator clusterReplicator) {
-        replicator = clusterReplicator;
+        replicator.complete(clusterReplicator);
     }
 
     /** Returns the changes to replicated settings that are in effect on this server, but not committed yet. */

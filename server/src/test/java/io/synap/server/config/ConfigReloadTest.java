@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,6 +122,22 @@ class ConfigReloadTest {
                 .asString()
                 .contains("from a file");
         assertThat(source(liveSettings, "http.port")).isEqualTo("default");
+    }
+
+    @Test
+    void settingChangeBeforeTheNodeHasJoinedWaitsForItsCommit() {
+        LiveSettings member = new LiveSettings(SynapConfig.load(
+                null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
+        Map<String, String> change = Map.of("resp.idle_timeout_seconds", "700");
+        CompletableFuture<Map<String, String>> sent = new CompletableFuture<>();
+
+        CompletionStage<Void> reply = member.commit(change);
+        assertThat(reply).isNotDone();
+        assertThat(member.pendingChanges()).isEmpty();
+
+        member.setReplicator(changes -> CompletableFuture.completedFuture(sent.complete(changes)));
+        assertThat(sent).isCompletedWithValue(change);
+        assertThat(reply).isCompleted();
     }
 
     @Test
