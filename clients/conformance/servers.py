@@ -96,7 +96,8 @@ def cluster(folder: Path, names: list[str], common: list[str]) -> Iterator[list[
     with ExitStack() as running:
         members = []
         for name in names:
-            settings = ["cluster.enabled=true", f"cluster.node={name}", f"cluster.nodes=[{nodes}]", *common]
+            settings = ["cluster.enabled=true", f"cluster.node={name}", f"cluster.nodes=[{nodes}]"]
+            settings += ["cluster.trust_local_users=true", *common]
             members.append(Server(name, folder, next(ports), [*settings, f"replication.port={next(ports)}"]))
             running.callback(members[-1].kill)
         yield members

@@ -109,6 +109,7 @@ async function startCluster(issuer: string, backend: string): Promise<Server[]> 
   free.forEach((each) => each.close());
   const common = [
     'cluster.enabled=true',
+    'cluster.trust_local_users=true',
     `cluster.nodes=${MEMBERS.map((name) => `${name}@127.0.0.1:${free.pop()!.port}`).join()}`,
     'logs.enabled=false',
     `http.allowed_origins=${backend}`,

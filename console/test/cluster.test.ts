@@ -30,6 +30,7 @@ function startGroup(names: string[], ports: number[]): Promise<[string, Server]>
   const nodes = names.map((name, at) => `${name}@127.0.0.1:${ports[at]}`).join();
   return names.map(async (name): Promise<[string, Server]> => {
     const settings = ['cluster.enabled=true', `cluster.node=${name}`, `cluster.nodes=[${nodes}]`, 'replication.port=0'];
+    settings.push('cluster.trust_local_users=true');
     return [name, await startServer({ args: settings.flatMap((setting) => ['--set', setting]) })];
   });
 }

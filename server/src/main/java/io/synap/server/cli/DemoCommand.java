@@ -41,8 +41,9 @@ final class DemoCommand implements Callable<Integer> {
     /** The shop has users, which would otherwise make the console ask for a password. */
     private static final List<String> LOOPBACK_SETTINGS = List.of("auth.enabled=false");
 
-    /** A published port reaches a container from outside its loopback interface. */
-    private static final List<String> CONTAINER_SETTINGS = List.of("http.host=0.0.0.0", "resp.host=0.0.0.0");
+    /** A published port reaches a container from outside its loopback interface. The container has no other users. */
+    private static final List<String> CONTAINER_SETTINGS =
+            List.of("http.host=0.0.0.0", "resp.host=0.0.0.0", "cluster.trust_local_users=true");
 
     @Option(names = "--cluster", description = "Run a Raft cluster of three members. A killed member is restarted.")
     private boolean cluster;

@@ -31,9 +31,15 @@ public record ClusterConfig(
         String host,
 
         @Setting(
-                value = "lease",
-                about = "How the leader makes reads linearizable: by its leader lease, or by a quorum round trip "
-                        + "for every read.")
+                value = "false",
+                about = "Allow accounts without tls.replication. Every user of this machine can then reach the data"
+                        + " through the Raft port.")
+        boolean trustLocalUsers,
+
+        @Setting(
+                value = "quorum",
+                about = "How the leader makes reads linearizable: by a round trip to a quorum, or by a leader lease, "
+                        + "which is faster and needs reliable clocks.")
         ReadProof confirm,
 
         @Setting(
@@ -98,6 +104,11 @@ public record ClusterConfig(
                 about = "Second RESP port, for clients behind NAT; 0: none. With it, only its clients are given"
                         + " advertised addresses.")
         int externalRespPort) {
+    /** The refusal for {@link SynapConfig#forbidsAccountsInCluster}. */
+    public static final String ACCOUNTS_NEED_TLS = "a cluster with accounts needs tls.replication, because the Raft port"
+            + " has no other authentication; set cluster.trust_local_users: true instead if every user of this machine"
+            + " may read and change the data";
+
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
     static final String MEMBER = NAME + "@[!-~&&[^@]]+:[0-9]{1,5}";
     private static final int PORT_MAX = 65_535;

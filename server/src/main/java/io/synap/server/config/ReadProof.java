@@ -4,6 +4,6 @@ package io.synap.server.config;
 public enum ReadProof {
     /** Leader lease: a quorum has acknowledged an entry that was proposed less than half a second ago. */
     LEASE,
-    /** Quorum round trip: a quorum acknowledges an entry that is proposed after the read. */
+    /** Quorum round trip: a quorum accepts a heartbeat or an entry that is sent after the read. */
     QUORUM
 }

@@ -95,6 +95,14 @@ public record SynapConfig(
         return grid.enabled() && cluster.enabled();
     }
 
+    /**
+     * Whether this server must have no accounts as a cluster member. Without TLS, the Raft port has no authentication, so
+     * the other users of the machine could bypass them.
+     */
+    public boolean forbidsAccountsInCluster() {
+        return auth.enabled() && !tls.replication() && !cluster.trustLocalUsers();
+    }
+
     /** Whether this node finds its group through the grid, because {@code cluster.nodes} does not list it. */
     public boolean isDiscovered() {
         return hasGrid() && cluster.nodes().stream().noneMatch(member -> member.startsWith(cluster.node() + "@"));

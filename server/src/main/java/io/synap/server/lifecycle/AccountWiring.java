@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.server.config.AuthConfig;
+import io.synap.server.config.ClusterConfig;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.SynapConfig;
@@ -88,6 +89,13 @@ final class AccountWiring {
         if (isPrimary && auth.enabled() && !mayBeOpen && !accounts.hasAccounts()) {
             accounts.close();
             throw new ConfigException(List.of(hasProvider ? NO_ADMINISTRATOR_MESSAGE : NO_USERS_MESSAGE));
+        }
+        if (config.cluster().enabled() && config.forbidsAccountsInCluster()) {
+            if (hasProvider || accounts.hasAccounts()) {
+                accounts.close();
+                throw new ConfigException(List.of("tls.replication: " + ClusterConfig.ACCOUNTS_NEED_TLS));
+            }
+            accounts.writer().refuseFirstAccount(ClusterConfig.ACCOUNTS_NEED_TLS);
         }
         if (hasProvider) {
             accounts.setIdentityProvider(identityProvider(auth, node, tls, telemetry, clock));

@@ -320,7 +320,7 @@ public final class SynapServer {
                 pubSub,
                 respServer,
                 replicationService,
-                createPromotion(replicationService),
+                createPromotion(replicationService, authenticator),
                 group,
                 grid);
         wiring.scheduleReadinessChecks(vertx);
@@ -373,8 +373,9 @@ public final class SynapServer {
                 this::requestRestart);
     }
 
-    private ReplicaPromotion createPromotion(ReplicationService replicationService) {
-        return new ReplicaPromotion(config, storage.node(), storage.persistence(), replicationService, platform.raft());
+    private ReplicaPromotion createPromotion(ReplicationService service, AccountAuthenticator accounts) {
+        return new ReplicaPromotion(
+                config, storage.node(), storage.persistence(), service, platform.raft(), accounts::hasAccounts);
     }
 
     /** The RESP server is created even if its port is disabled, because other transports use its handlers. */

@@ -148,7 +148,8 @@ final class NonDefaultSettings {
         others.put("cluster.node", "n2");
         others.put("cluster.nodes", "['n1@db1:15700']");
         others.put("cluster.host", "localhost");
-        others.put("cluster.confirm", "quorum");
+        others.put("cluster.trust_local_users", "true");
+        others.put("cluster.confirm", "lease");
         others.put("cluster.bootstrap", "false");
         others.put("cluster.keep_data", "true");
         others.put("cluster.spare", "true");

@@ -28,8 +28,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import org.assertj.core.util.introspection.PropertyOrFieldSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Gives {@link TestServer} access to the package-private parts of {@link SynapServer}. Stateless. */
@@ -156,6 +158,7 @@ public final class ServerInternals {
             throws IOException {
         Map<String, Object> member =
                 new HashMap<>(Map.of("cluster.enabled", true, "cluster.nodes", List.of("n1@127.0.0.1:1")));
+        member.put("cluster.trust_local_users", true);
         Path own = loaded.config().persistence().enabled() ? null : TempDirectories.temporary("late-majority");
         if (own != null) {
             // As without persistence, log projects stay in memory.
@@ -175,9 +178,19 @@ public final class ServerInternals {
                                         node.changeRole(ReplicationRole.LOADING);
                                         restart.run();
                                     }));
+                                    applySettingsLocally(shardGroupWiring);
                                     DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
                                     node.changeRole(ReplicationRole.PRIMARY);
                                     return majority;
                                 }));
+    }
+
+    /** A member with a {@link DelayedQuorum} has no RPCs that could commit its settings. */
+    private static void applySettingsLocally(ShardGroupWiring wiring) {
+        var settings = (LiveSettings) PropertyOrFieldSupport.EXTRACTION.getValueOf("settings.liveSettings", wiring);
+        settings.setReplicator(changes -> {
+            settings.applyLocally(changes);
+            return CompletableFuture.completedFuture(changes);
+        });
     }
 }

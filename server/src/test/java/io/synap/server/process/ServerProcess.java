@@ -2,6 +2,7 @@ package io.synap.server.process;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
+import io.synap.server.testkit.TestServer;
 import io.synap.testoutput.TestJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -146,7 +147,9 @@ public final class ServerProcess implements AutoCloseable {
                 "--data",
                 data.toString(),
                 "--set",
-                "replication.port=0"));
+                "replication.port=0",
+                "--set",
+                TestServer.TRUST_LOCAL_USERS));
         // An option goes before a setting.
         if (Stream.of(settings).noneMatch(each -> each.startsWith("http.port="))) {
             command.addAll(List.of("--http-port", Integer.toString(TestPorts.free())));

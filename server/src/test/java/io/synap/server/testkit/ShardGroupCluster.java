@@ -95,6 +95,7 @@ public class ShardGroupCluster extends TestCluster {
                 "resp.port=0",
                 "replication.port=0",
                 "cluster.enabled=true",
+                TestServer.TRUST_LOCAL_USERS,
                 "cluster.nodes=[" + nodeEntry(group) + "]"));
         all.addAll(settings);
         all.addAll(List.of(further));

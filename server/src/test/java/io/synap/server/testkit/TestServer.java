@@ -46,6 +46,9 @@ public final class TestServer implements AutoCloseable {
     /** Most tests write sequentially. Those of durability set their policy, or start a server from a configuration. */
     private static final String NO_FSYNC_WAIT = "persistence.fsync=everysec";
 
+    /** The members of tests have accounts, and mostly no certificates. */
+    public static final String TRUST_LOCAL_USERS = "cluster.trust_local_users=true";
+
     private volatile SynapServer server;
     private volatile @Nullable Thread restarter;
     private volatile boolean requiresCleanStop;
@@ -72,6 +75,9 @@ public final class TestServer implements AutoCloseable {
     /** Starts a server on free ports, with settings such as {@code persistence.enabled=false}. */
     public static TestServer start(String... settings) throws IOException {
         List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0", NO_FSYNC_WAIT));
+        if (List.of(settings).contains("cluster.enabled=true")) {
+            all.add(TRUST_LOCAL_USERS);
+        }
         all.addAll(List.of(settings));
         return start(SynapConfig.load(null, Map.of(), all));
     }
@@ -116,6 +122,7 @@ public final class TestServer implements AutoCloseable {
                 "replication.port=" + TestPorts.free(),
                 "persistence.dir=" + data,
                 NO_FSYNC_WAIT,
+                TRUST_LOCAL_USERS,
                 "replication.name=" + data.getFileName()));
         all.addAll(List.of(settings));
         SynapConfig config = TestEventLoops.applyTo(SynapConfig.load(null, Map.of(), all));

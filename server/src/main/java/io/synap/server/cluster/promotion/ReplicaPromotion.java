@@ -15,6 +15,7 @@ import io.synap.server.cluster.sharding.ClusterIdentityRecords;
 import io.synap.server.cluster.sharding.ClusterTopology;
 import io.synap.server.cluster.sharding.TakeOverEpochs;
 import io.synap.server.config.ClusterConfig;
+import io.synap.server.config.ClusterConfig;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,18 +71,21 @@ public final class ReplicaPromotion {
     private final @Nullable NodePersistence persistence;
     private final ReplicationService replication;
     private final RaftProvider raft;
+    private final BooleanSupplier hasAccounts;
 
     public ReplicaPromotion(
             SynapConfig config,
             DataNode node,
             @Nullable NodePersistence persistence,
             ReplicationService replication,
-            RaftProvider raft) {
+            RaftProvider raft,
+            BooleanSupplier hasAccounts) {
         this.config = config;
         this.node = node;
         this.persistence = persistence;
         this.replication = replication;
         this.raft = raft;
+        this.hasAccounts = hasAccounts;
     }
 
     /** Reports the state of this server. Fails unless it is promoted, or has a complete copy of a shard group. */
@@ -221,6 +226,10 @@ public final class ReplicaPromotion {
             var _ = CommittedPromotion.asMember(LoadedConfig.of(config), member)
                     .config()
                     .memoryLimitBytes();
+            if (config.forbidsAccountsInCluster()
+                    && (hasAccounts.getAsBoolean() || config.auth().oidc().issuer().isPresent())) {
+                throw new IOException(ClusterConfig.ACCOUNTS_NEED_TLS);
+            }
             raft.ensurePortFree(host, member.port());
             if (InetAddress.getByName(host).isLoopbackAddress()
                     && !InetAddress.getByName(member.host()).isLoopbackAddress()) {

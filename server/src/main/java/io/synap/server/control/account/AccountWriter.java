@@ -102,11 +102,26 @@ public final class AccountWriter {
     /** Forwards changes to shard group 1 and pulls its accounts; null outside a cluster. */
     private volatile @Nullable ShardGroupAccountSync accountSync;
 
+    /** Why the first user or key is refused; normally null. */
+    private volatile @Nullable String firstAccountRefusal;
+
     AccountWriter(AccountAuthenticator authenticator, AuditLog audit, Clock clock, SecureRandom random) {
         this.authenticator = authenticator;
         this.audit = audit;
         this.clock = clock;
         this.random = random;
+    }
+
+    /** Refuses to create the first user or key, with NOT_SUPPORTED and this message. */
+    public void refuseFirstAccount(String reason) {
+        firstAccountRefusal = reason;
+    }
+
+    private void requireAccountsAllowed() {
+        String reason = firstAccountRefusal;
+        if (reason != null && !authenticator.hasAccounts()) {
+            throw new SynapException(ErrorCode.NOT_SUPPORTED, reason);
+        }
     }
 
     /**
@@ -266,6 +281,7 @@ public final class AccountWriter {
                 now,
                 request.ttlSeconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(request.ttlSeconds()));
         return enqueueAuthorized(author, key.user(), () -> {
+            requireAccountsAllowed();
             if (!key.user().isEmpty()) {
                 var _ = requireUser(key.user());
             } else if (key.grants().isEmpty()) {
@@ -450,6 +466,7 @@ public final class AccountWriter {
     }
 
     private CompletionStage<User> writeUserAndAudit(Author author, String event, User user) {
+        requireAccountsAllowed();
         for (String role : user.roles()) {
             if (authenticator.directory().role(role) == null) {
                 List<String> roleNames = authenticator.directory().roles().stream()

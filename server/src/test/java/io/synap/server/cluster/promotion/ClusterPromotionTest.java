@@ -24,6 +24,7 @@ import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,6 +84,10 @@ final class ClusterPromotionTest {
         assertThat(replica(1).persistence().historyFiles().missingOrDamagedFiles())
                 .isNotEmpty();
         lose(live);
+        // On a connected replica, the second snapshot would delete the dropped shard.
+        for (TestServer replica : List.of(replica(1), replica(1), replica(2), replica(2))) {
+            assertThat(replica.redis("SAVE")).isEqualTo("OK");
+        }
 
         String plan = promote();
         assertThat(plan)
@@ -357,6 +362,27 @@ final class ClusterPromotionTest {
                 .ask("POST /api/v1/cluster/move {\"shard\":" + shardOf("cart") + ",\"group\":2}")
                 .has("changed"));
         assertThat(separate.call(2, "GET", "cart")).isEqualTo("full");
+    }
+
+    @Test
+    void replicaWithAccountsAndWithoutTlsIsRefusedBeforeItsCommit() throws Exception {
+        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"));
+        resources.add(live);
+        String key = "the-key-of-the-administrator";
+        TestServer replica = start(
+                "replica1",
+                "replication.follow=" + live.member(1).address(),
+                "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), key),
+                "cluster.trust_local_users=false");
+
+        List<String> arguments =
+                List.of("cluster", "promote", replica.httpAddress(), "--node", member(1), "--yes", "--force");
+        // Until its full sync is complete, it is refused for that reason.
+        Eventually.untilAskingRarely(() -> {
+            String result = CliRun.of(Map.of("SYNAP_KEY", key), arguments).toString();
+            assertThat(result).doesNotStartWith("0 ");
+            return result.startsWith("3 ") && result.contains("cluster.trust_local_users");
+        });
     }
 
     private TwoGroupCluster startWithReplicas() throws IOException {
