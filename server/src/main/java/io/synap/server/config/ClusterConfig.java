@@ -105,9 +105,9 @@ public record ClusterConfig(
                         + " advertised addresses.")
         int externalRespPort) {
     /** The refusal for {@link SynapConfig#forbidsAccountsInCluster}. */
-    public static final String ACCOUNTS_NEED_TLS = "a cluster with accounts needs tls.replication, because the Raft port"
-            + " has no other authentication; set cluster.trust_local_users: true instead if every user of this machine"
-            + " may read and change the data";
+    public static final String ACCOUNTS_NEED_TLS = "a cluster with accounts needs tls.replication, because the Raft"
+            + " port has no other authentication; set cluster.trust_local_users: true instead if every user of this"
+            + " machine may read and change the data";
 
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
     static final String MEMBER = NAME + "@[!-~&&[^@]]+:[0-9]{1,5}";

@@ -118,11 +118,12 @@ record SubscriptionReport(
                 patterns,
                 request.filter().isPresent() || omittedChannels + omittedWildcards == 0
                         ? Optional.empty()
-                        : Optional.of(fingerprintsOfLast(selected, omittedChannels + omittedWildcards, request)));
+                        : Optional.of(
+                                fingerprintsOfLast(selected, omittedChannels + omittedWildcards, request.bytesMax())));
     }
 
-    private static Bytes fingerprintsOfLast(List<ChannelPattern> selected, int count, PubSubRpcs.ReportRequest request) {
-        int fitting = (int) Math.min(count, request.bytesMax() / Long.BYTES);
+    private static Bytes fingerprintsOfLast(List<ChannelPattern> selected, int count, long bytesMax) {
+        int fitting = (int) Math.min(count, bytesMax / Long.BYTES);
         ByteBuffer encoded = ByteBuffer.allocate(fitting * Long.BYTES);
         selected.subList(selected.size() - fitting, selected.size())
                 .forEach(pattern -> encoded.putLong(pattern.fingerprint()));

@@ -96,7 +96,7 @@ public enum SafetyRule {
     READ_CONFIRMS_LEADERSHIP,
     /** {@code ReplicatedLog} counts the lease from the proposal of an entry, not from its commit. */
     LEASE_STARTS_AT_PROPOSAL,
-    /** {@code ReplicatedLog} lets no read share a barrier that was proposed before it. */
+    /** {@code ReplicatedLog} lets no read share a barrier whose entry or heartbeats were sent before it. */
     PROPOSED_BARRIER_IS_NOT_SHARED,
     /** {@code ReadFence} holds a follower's read until it has applied the leader's sequences. */
     FENCE_AWAITS_APPLY,
