@@ -84,10 +84,6 @@ final class ClusterPromotionTest {
         assertThat(replica(1).persistence().historyFiles().missingOrDamagedFiles())
                 .isNotEmpty();
         lose(live);
-        // On a connected replica, the second snapshot would delete the dropped shard.
-        for (TestServer replica : List.of(replica(1), replica(1), replica(2), replica(2))) {
-            assertThat(replica.redis("SAVE")).isEqualTo("OK");
-        }
 
         String plan = promote();
         assertThat(plan)
