@@ -24,6 +24,7 @@ import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -357,6 +358,27 @@ final class ClusterPromotionTest {
                 .ask("POST /api/v1/cluster/move {\"shard\":" + shardOf("cart") + ",\"group\":2}")
                 .has("changed"));
         assertThat(separate.call(2, "GET", "cart")).isEqualTo("full");
+    }
+
+    @Test
+    void replicaWithAccountsAndWithoutTlsIsRefusedBeforeItsCommit() throws Exception {
+        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"));
+        resources.add(live);
+        String key = "the-key-of-the-administrator";
+        TestServer replica = start(
+                "replica1",
+                "replication.follow=" + live.member(1).address(),
+                "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), key),
+                "cluster.trust_local_users=false");
+
+        List<String> arguments =
+                List.of("cluster", "promote", replica.httpAddress(), "--node", member(1), "--yes", "--force");
+        // Until its full sync is complete, it is refused for that reason.
+        Eventually.untilAskingRarely(() -> {
+            String result = CliRun.of(Map.of("SYNAP_KEY", key), arguments).toString();
+            assertThat(result).doesNotStartWith("0 ");
+            return result.startsWith("3 ") && result.contains("cluster.trust_local_users");
+        });
     }
 
     private TwoGroupCluster startWithReplicas() throws IOException {
