@@ -7,6 +7,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
@@ -229,6 +230,12 @@ public final class LogServerFixture implements AutoCloseable {
 
     public Answer delete(String path, String... headers) {
         return send("DELETE", path, BodyPublishers.noBody(), headers);
+    }
+
+    /** Hard-deletes the file with this path. A busy server replies with 202, so this repeats the request. */
+    public void removeFile(String path) {
+        Eventually.untilAskingRarely(
+                () -> delete(path + "?hard=true").ok().path("removed").asBoolean());
     }
 
     public Answer post(String path, String body, String... headers) {

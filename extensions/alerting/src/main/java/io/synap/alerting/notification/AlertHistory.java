@@ -13,7 +13,9 @@ import io.synap.logs.store.LogProjectRooms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A project's alert transitions: a room with one event for each. Stateless. */
@@ -40,10 +42,21 @@ final class AlertHistory {
             long startedMs,
             @Nullable String suppressed,
             @Nullable String notification) {
-        Row withoutDeletedText() {
-            String rest = AlertMatch.summaryWithoutLogText(labels.keySet(), summary);
+        Row redacted(AlertRedaction redaction) {
+            AlertMatch rest = new AlertMatch(new TreeMap<>(labels), value, summary, example).redacted(redaction, rule);
             return new Row(
-                    id, timeMs, rule, severity, status, labels, value, rest, "", startedMs, suppressed, notification);
+                    id,
+                    timeMs,
+                    rule,
+                    severity,
+                    status,
+                    rest.labels(),
+                    value,
+                    rest.summary(),
+                    rest.example(),
+                    startedMs,
+                    suppressed,
+                    notification);
         }
     }
 
@@ -82,7 +95,7 @@ final class AlertHistory {
                     transition.startedMs(),
                     transition.suppressed(),
                     transition.suppressed() == null ? batch.id() : null);
-            events.add(NewEvent.of(SnakeCaseJson.write(row)).type(transition.status()));
+            events.add(eventOf(row));
         }
         room(project)
                 .getOrCreate(RoomSettings.unchanged().keepEvents(EVENTS_MAX).keepBytes(BYTES_MAX));
@@ -90,29 +103,42 @@ final class AlertHistory {
     }
 
     static ExtensionReply list(LogProjectRooms project, ExtensionRequest request) {
-        return LIST_SCHEMA.query(
-                request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
+        return LIST_SCHEMA.query(request, room(project).scan().map(AlertHistory::rowOf), row -> row);
     }
 
-    /** Removes the log text of the transitions from this time on. */
-    static void removeTextSince(LogProjectRooms project, long millis) {
+    /** Returns the keys of the groups that had a transition before this time. */
+    static Stream<String> groupsBefore(LogProjectRooms project, long millis) {
+        return room(project)
+                .scan()
+                .map(AlertHistory::rowOf)
+                .filter(row -> row.timeMs() < millis)
+                .map(row -> AlertRedaction.groupKey(project.project(), row.rule(), row.labels()));
+    }
+
+    /** Removes the log text of the transitions that may quote a deleted file. */
+    static void redact(LogProjectRooms project, AlertRedaction redaction) {
         RoomHandle room = room(project);
         List<RoomEvent<byte[]>> quoting = room.scan()
                 .filter(event -> {
-                    Row row = SnakeCaseJson.read(event.value(), Row.class);
-                    return row.timeMs() >= millis && !row.equals(row.withoutDeletedText());
+                    Row row = rowOf(event);
+                    return row.timeMs() >= redaction.sinceMillis() && !row.equals(row.redacted(redaction));
                 })
                 .toList();
         quoting.stream().gather(Gatherers.windowFixed(ROWS_PER_WRITE)).forEach(batch -> {
             // The removal comes first, so that a full room does not drop its oldest rows for the copies.
             room.removeAllPresent(batch.stream().map(RoomEvent::offset));
-            room.publishAll(batch.stream().map(AlertHistory::withoutDeletedText).toList());
+            room.publishAll(batch.stream()
+                    .map(event -> eventOf(rowOf(event).redacted(redaction)))
+                    .toList());
         });
     }
 
-    private static NewEvent<byte[]> withoutDeletedText(RoomEvent<byte[]> event) {
-        Row row = SnakeCaseJson.read(event.value(), Row.class);
-        return NewEvent.of(SnakeCaseJson.write(row.withoutDeletedText())).type(row.status());
+    private static Row rowOf(RoomEvent<byte[]> event) {
+        return SnakeCaseJson.read(event.value(), Row.class);
+    }
+
+    private static NewEvent<byte[]> eventOf(Row row) {
+        return NewEvent.of(SnakeCaseJson.write(row)).type(row.status());
     }
 
     static void delete(LogProjectRooms project) {

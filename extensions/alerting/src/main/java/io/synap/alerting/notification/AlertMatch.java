@@ -26,11 +26,16 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         example = TextTruncation.line(example);
     }
 
+    AlertMatch redacted(AlertRedaction redaction, String rule) {
+        return new AlertMatch(
+                redaction.labels(rule, labels), value, summaryWithoutLogText(labels.keySet(), summary), "");
+    }
+
     /**
      * Returns what stays of a summary when a log file is deleted. Only the summary of an anomaly, which has the label
      * {@code kind}, quotes logs.
      */
-    public static String summaryWithoutLogText(Set<String> labelNames, String summary) {
+    static String summaryWithoutLogText(Set<String> labelNames, String summary) {
         return labelNames.contains("kind") ? "the details were removed with a deleted log file" : summary;
     }
 
@@ -49,7 +54,8 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
                             .codePoints()
                             .map(TextTruncation::bytesInJson)
                             .sum();
-            if (bytes <= LABELS_BYTES_MAX) {
+            // A log line must not choose the identity of an alert.
+            if (bytes <= LABELS_BYTES_MAX && !name.equals(AlertRedaction.KEY_LABEL)) {
                 truncated.put(name, value);
             }
         }

@@ -22,6 +22,11 @@ public record AlertNotificationPolicy(
         long forMs,
         long cooldownMs) {
 
+    /** See {@link AlertRedaction#groupKey}. */
+    public String groupKey(Map<String, String> groupLabels) {
+        return AlertRedaction.groupKey(project, id, groupLabels);
+    }
+
     /**
      * Returns the labels that silences match. The policy's labels take precedence, so a log line cannot override them.
      */

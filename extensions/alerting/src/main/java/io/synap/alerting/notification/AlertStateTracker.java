@@ -50,6 +50,10 @@ public final class AlertStateTracker {
             return new Alert(status, finding, Math.min(startedMs, now), suppressed, Math.min(notifiedMs, now));
         }
 
+        public Alert redacted(AlertRedaction redaction, String rule) {
+            return new Alert(status, finding.redacted(redaction, rule), startedMs, suppressed, notifiedMs);
+        }
+
         AlertTransition toTransition(String newStatus) {
             return new AlertTransition(
                     newStatus,
@@ -82,12 +86,16 @@ public final class AlertStateTracker {
             List<AlertSilence> silences,
             long nowMillis,
             int cooldownAlertsMax) {
-        Map<Map<String, String>, Alert> unmatched = new LinkedHashMap<>();
-        previousAlerts.forEach(alert -> unmatched.put(alert.finding().labels(), alert));
+        Map<String, Alert> unmatched = new LinkedHashMap<>();
+        previousAlerts.forEach(alert -> unmatched.put(policy.groupKey(alert.finding().labels()), alert));
+        // An anomaly can match both with the redacted labels of its alert and with the original ones.
+        Map<String, AlertMatch> matchesByGroup = new LinkedHashMap<>();
+        matches.forEach(match -> matchesByGroup.putIfAbsent(policy.groupKey(match.labels()), match));
         List<Alert> alerts = new ArrayList<>();
         List<AlertTransition> changes = new ArrayList<>();
-        for (AlertMatch match : matches) {
-            Alert previous = unmatched.remove(match.labels());
+        for (Map.Entry<String, AlertMatch> group : matchesByGroup.entrySet()) {
+            AlertMatch match = group.getValue();
+            Alert previous = unmatched.remove(group.getKey());
             if (previous == null || previous.status().equals(RESOLVED)) {
                 previous = new Alert(PENDING, match, nowMillis, null, previous == null ? 0 : previous.notifiedMs());
             }

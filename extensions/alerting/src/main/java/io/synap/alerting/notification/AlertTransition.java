@@ -18,8 +18,9 @@ public record AlertTransition(
         String example,
         long startedMs,
         @Nullable String suppressed) {
-    AlertTransition withoutDeletedText() {
-        return withText(AlertMatch.summaryWithoutLogText(labels.keySet(), summary), "");
+    AlertTransition redacted(AlertRedaction redaction, String rule) {
+        AlertMatch rest = new AlertMatch(labels, value, summary, example).redacted(redaction, rule);
+        return new AlertTransition(status, rest.labels(), value, rest.summary(), rest.example(), startedMs, suppressed);
     }
 
     AlertTransition withText(String newSummary, String newExample) {

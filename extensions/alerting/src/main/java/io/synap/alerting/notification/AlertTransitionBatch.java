@@ -30,9 +30,18 @@ public record AlertTransitionBatch(
                 policy,
                 alerts.stream()
                         .filter(alert -> alert.status().equals(AlertStateTracker.FIRING))
+                        // To a receiver, redacted labels would be another alert.
+                        .filter(alert -> !AlertRedaction.isRedacted(alert.finding().labels()))
                         .map(alert -> alert.toTransition(AlertStateTracker.FIRING))
                         .toList(),
                 0);
+    }
+
+    public AlertTransitionBatch redacted(AlertRedaction redaction) {
+        List<AlertTransition> redacted = changes.stream()
+                .map(transition -> transition.redacted(redaction, origin.id()))
+                .toList();
+        return new AlertTransitionBatch(id, timeMs, origin, redacted, groupsOmitted);
     }
 
     /** Splits the batch into as many notifications as are needed to list every unsuppressed alert. */

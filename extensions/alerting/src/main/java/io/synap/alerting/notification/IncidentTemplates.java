@@ -39,7 +39,7 @@ final class IncidentTemplates {
                             "dedup_key",
                             isTest
                                     ? notification.id()
-                                    : SnakeCaseJson.digest(data.project(), data.rule(), alert.labels()));
+                                    : AlertRedaction.groupKey(data.project(), data.rule(), alert.labels()));
             boolean isFiring = alert.status().equals(AlertStateTracker.FIRING);
             if (isFiring) {
                 events.add(event.deepCopy()

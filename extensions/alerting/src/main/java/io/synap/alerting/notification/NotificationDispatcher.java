@@ -170,16 +170,19 @@ public final class NotificationDispatcher {
         AlertHistory.delete(new LogProjectRooms(store.client(), project));
     }
 
-    /** Removes the log text from a project's alert history and unsent notifications, from this time on. */
-    public void removeTextSince(String project, long millis) {
-        AlertHistory.removeTextSince(store.rooms(project), millis);
+    /** Removes the text of a deleted file from a project's alert history and unsent notifications. */
+    public void redact(AlertRedaction requested) {
+        String project = requested.project();
+        LogProjectRooms rooms = store.rooms(project);
+        AlertRedaction redaction = requested.keeping(AlertHistory.groupsBefore(rooms, requested.sinceMillis()));
+        AlertHistory.redact(rooms, redaction);
         for (NotificationChannel channel : metadata.list(NotificationChannel.KIND, project)) {
             NotificationWorker worker = deliveryWorker(project, channel.id());
             try {
                 // The closed worker stays registered meanwhile, so that no other one receives from the queue.
                 worker.closeAndAwait();
                 NotificationQueueRewriter rewriter = new NotificationQueueRewriter(
-                        queues, channel.queueName(), depth -> setDepthMax(project, channel.id(), depth), millis);
+                        queues, channel.queueName(), depth -> setDepthMax(project, channel.id(), depth), redaction);
                 StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, rewriter::removeLogText);
             } finally {
                 synchronized (this) {

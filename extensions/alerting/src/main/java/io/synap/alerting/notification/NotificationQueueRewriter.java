@@ -44,15 +44,14 @@ final class NotificationQueueRewriter {
     private final BlockingQueues<byte[]> queues;
     private final String queue;
     private final IntConsumer depthMaxSetter;
-    private final long sinceMillis;
+    private final AlertRedaction redaction;
 
-    /** @param sinceMillis earlier notifications keep their text */
     NotificationQueueRewriter(
-            BlockingQueues<byte[]> queues, String queue, IntConsumer depthMaxSetter, long sinceMillis) {
+            BlockingQueues<byte[]> queues, String queue, IntConsumer depthMaxSetter, AlertRedaction redaction) {
         this.queues = queues;
         this.queue = queue;
         this.depthMaxSetter = depthMaxSetter;
-        this.sinceMillis = sinceMillis;
+        this.redaction = redaction;
     }
 
     void removeLogText() {
@@ -98,10 +97,11 @@ final class NotificationQueueRewriter {
         return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(queue, message.messageId()))
                 .map(detail -> {
                     AlertNotification stored = SnakeCaseJson.read(detail.payload(), AlertNotification.class);
+                    String rule = stored.data().rule();
                     AlertNotification changed =
-                            Instant.parse(stored.timestamp()).toEpochMilli() < sinceMillis
+                            Instant.parse(stored.timestamp()).toEpochMilli() < redaction.sinceMillis()
                                     ? stored
-                                    : stored.withAlerts(AlertTransition::withoutDeletedText);
+                                    : stored.withAlerts(alert -> alert.redacted(redaction, rule));
                     return new Copy(message, changed, !changed.equals(stored));
                 });
     }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Evaluates an {@link AlertConditionSpec} and returns the label groups that match. Confined to one thread at a time,
@@ -24,19 +25,21 @@ interface AlertCondition {
      * @param ingestingSinceMillis the start of uninterrupted ingestion; earlier gaps may be caused by server
      *     downtime
      * @param firing the labels of the firing alerts, which an ingestion outage does not resolve
+     * @param isFiring whether the alert of a group fires, also if a hard delete has redacted its labels
      */
     record EvaluationContext(
             long watermarkMillis,
             long previousWatermarkMillis,
             long ingestingSinceMillis,
             Set<Map<String, String>> firing,
+            Predicate<Map<String, String>> isFiring,
             int groupsMax) {
         /**
          * Whether a lack of lines may raise an alert: ingestion was uninterrupted since {@code fromMillis}, or the
          * alert already fires.
          */
         boolean isAbsenceReliable(Map<String, String> labels, long fromMillis) {
-            return fromMillis >= ingestingSinceMillis || firing.contains(labels);
+            return fromMillis >= ingestingSinceMillis || isFiring.test(labels);
         }
     }
 
@@ -49,7 +52,7 @@ interface AlertCondition {
         /** Truncates the matches to the group limit, preferring groups that already fire. */
         static Outcome limited(Collection<AlertMatch> candidates, EvaluationContext context) {
             List<AlertMatch> retainedMatches = candidates.stream()
-                    .sorted(Comparator.comparing(match -> !context.firing().contains(match.labels())))
+                    .sorted(Comparator.comparing(match -> !context.isFiring().test(match.labels())))
                     .limit(context.groupsMax())
                     .toList();
             return new Outcome(retainedMatches, (long) candidates.size() - retainedMatches.size());

@@ -56,7 +56,7 @@ record AlertDryRun(
             condition = alertService.createCondition(rule);
         }
         Optional<AlertCondition.Outcome> result = condition.evaluate(new AlertCondition.EvaluationContext(
-                reader.watermarkMillis(), watermarkMillis, 0, Set.of(), groupsMax));
+                reader.watermarkMillis(), watermarkMillis, 0, Set.of(), _ -> false, groupsMax));
         AlertCondition.Outcome outcome = result.orElse(new AlertCondition.Outcome(List.of(), 0));
         AlertNotificationPolicy immediatePolicy = new AlertNotificationPolicy(
                 policy.project(), policy.id(), policy.name(), policy.severity(), policy.labels(), List.of(), 0, 0);

@@ -11,9 +11,12 @@ import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.oplog.Incarnations;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -170,12 +173,7 @@ final class AlertRuleEvaluator {
             countCondition.clampTo(now);
         }
         AlertRuleState.Status previous = status;
-        AlertCondition.EvaluationContext context = new AlertCondition.EvaluationContext(
-                watermarkMillis,
-                Math.max(previous.untilMs(), conditionSinceMillis),
-                ingestingSinceMillis,
-                previous.labelsWithStatus(AlertStateTracker.FIRING),
-                groupsMax);
+        AlertCondition.EvaluationContext context = context(watermarkMillis, ingestingSinceMillis, groupsMax);
         String error = hasLostRecords ? "the retention has removed records before the rule has read them" : "";
         hasLostRecords = false;
         Optional<AlertCondition.Outcome> outcome = Optional.empty();
@@ -222,6 +220,18 @@ final class AlertRuleEvaluator {
         }
     }
 
+    private AlertCondition.EvaluationContext context(long watermarkMillis, long ingestingSinceMillis, int groupsMax) {
+        Set<Map<String, String>> firing = status.labelsWithStatus(AlertStateTracker.FIRING);
+        Set<String> firingKeys = firing.stream().map(policy::groupKey).collect(Collectors.toSet());
+        return new AlertCondition.EvaluationContext(
+                watermarkMillis,
+                Math.max(status.untilMs(), conditionSinceMillis),
+                ingestingSinceMillis,
+                firing,
+                labels -> firingKeys.contains(policy.groupKey(labels)),
+                groupsMax);
+    }
+
     /**
      * Stores the rule's state. An outbox is written durably before it is published. Later checkpoints need not wait for
      * the disk, because the channel queues share the same write-ahead log.
@@ -231,7 +241,8 @@ final class AlertRuleEvaluator {
                 condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;
         AlertRuleState state =
                 new AlertRuleState(policy, conditionSinceMillis, nextRecordOffset, groups, status, outbox);
-        checkpointTableOffset = (outbox == null ? table : table.durable()).put("state", policy.id(), state);
+        checkpointTableOffset =
+                (outbox == null ? table : table.durable()).put(AlertRuleState.EVENT_TYPE, policy.id(), state);
         checkpointMillis = store.nowMillis();
         checkpointRecordOffset = nextRecordOffset;
     }

@@ -1,17 +1,15 @@
 package io.synap.alerting.rule;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.alerting.notification.AlertNotificationPolicy;
+import io.synap.alerting.notification.AlertRedaction;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
-import io.synap.client.room.NewEvent;
-import io.synap.client.room.RoomEvent;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +34,8 @@ record AlertRuleState(
         List<LogCountAlertCondition.Group> groups,
         Status status,
         @Nullable AlertTransitionBatch outbox) {
+    static final String EVENT_TYPE = "state";
+
     /** A checkpoint can have 1 MB. */
     private static final int STATES_PER_WRITE = 8;
 
@@ -67,33 +67,41 @@ record AlertRuleState(
         return new LogProjectRooms(store.client(), project).table("alerts");
     }
 
-    /** Removes the log text of each group, alert and transition. The next evaluation of a match provides it again. */
-    static void removeText(LogProjectStore store, String project) {
-        CompactedTable table = table(store, project).durable();
-        table.scan().toList().stream()
-                .map(AlertRuleState::withoutDeletedText)
+    /**
+     * Removes the text of a deleted file from each group, alert and transition. The next evaluation of a match provides
+     * its text again.
+     *
+     * @return the redaction, which now also keeps the groups that have records of a source other than a file
+     */
+    static AlertRedaction redactAll(LogProjectStore store, UploadedFileMetadata file, AlertRedaction requested) {
+        List<AlertRuleState> states = new ArrayList<>();
+        readAll(store, file.project(), (state, _) -> states.add(state));
+        AlertRedaction redaction = requested.keeping(states.stream()
+                .flatMap(state -> state.groups.stream()
+                        .filter(LogCountAlertCondition.Group::hasOtherSource)
+                        .map(group -> state.origin.groupKey(group.labels()))));
+        states.stream()
+                .map(state -> CompactedTable.row(state.origin.id(), state.redacted(file, redaction))
+                        .type(EVENT_TYPE))
                 .gather(Gatherers.windowFixed(STATES_PER_WRITE))
-                .forEach(table::publishAll);
+                .forEach(table(store, file.project()).durable()::publishAll);
+        return redaction;
     }
 
-    private static NewEvent<byte[]> withoutDeletedText(RoomEvent<byte[]> event) {
-        ObjectNode state = SnakeCaseJson.read(event.value(), ObjectNode.class);
-        for (JsonNode parent : state.findParents("example")) {
-            // A set of labels can have a label of this name.
-            if (parent instanceof ObjectNode finding && finding.path("labels").isObject()) {
-                finding.put("example", "");
-                if (finding.has("summary")) {
-                    Set<String> labelNames = finding.path("labels")
-                            .propertyStream()
-                            .map(Map.Entry::getKey)
-                            .collect(Collectors.toSet());
-                    String summary = finding.path("summary").asText();
-                    finding.put("summary", AlertMatch.summaryWithoutLogText(labelNames, summary));
-                }
-            }
-        }
-        return CompactedTable.row(event.key().orElseThrow(), state)
-                .type(event.type().orElseThrow());
+    private AlertRuleState redacted(UploadedFileMetadata file, AlertRedaction redaction) {
+        List<LogCountAlertCondition.Group> remaining = new ArrayList<>(groups);
+        remaining.removeIf(group -> group.removeFile(file)
+                && !redaction.labels(origin.id(), group.labels()).equals(group.labels()));
+        List<AlertStateTracker.Alert> alerts = status.alerts().stream()
+                .map(alert -> alert.redacted(redaction, origin.id()))
+                .toList();
+        return new AlertRuleState(
+                origin,
+                sinceMs,
+                offset,
+                remaining,
+                new Status(alerts, status.evaluatedMs(), status.untilMs(), status.error(), status.groupsOmitted()),
+                outbox == null ? null : outbox.redacted(redaction));
     }
 
     /** Emits each checkpoint with its table offset. Emits nothing if the project never had a rule. */

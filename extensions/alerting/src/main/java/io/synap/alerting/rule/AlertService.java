@@ -1,6 +1,7 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
+import io.synap.alerting.notification.AlertRedaction;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +48,10 @@ public final class AlertService implements ExtensionService {
      * event.
      */
     private static final int RULE_GROUPS_MAX = 200;
+
+    /** The labels whose values the server chooses. */
+    private static final Set<String> SERVER_LABELS =
+            Set.of("source", "level", AlertConditionSpec.PATTERN_ID, "overflow", "cut");
 
     private final AlertCounters counters;
     private final LogProjectStore store;
@@ -152,8 +158,9 @@ public final class AlertService implements ExtensionService {
     public void removeTextOf(UploadedFileMetadata file) {
         Runnable removal = () -> {
             incidentMonitor.clear(file.project());
-            AlertRuleState.removeText(store, file.project());
-            dispatcher.removeTextSince(file.project(), file.createdMillis());
+            AlertRedaction redaction = new AlertRedaction(
+                    file.project(), file.createdMillis(), (rule, label) -> isLogText(file, rule, label), Set.of());
+            dispatcher.redact(AlertRuleState.redactAll(store, file, redaction));
         };
         ProjectAlertEvaluator evaluator = evaluators.get(file.project());
         if (evaluator == null) {
@@ -161,6 +168,20 @@ public final class AlertService implements ExtensionService {
         } else {
             evaluator.changeCheckpoints(removal);
         }
+    }
+
+    /** Whether a label can have quoted log lines since the upload. A rule may have had another type before its edit. */
+    private boolean isLogText(UploadedFileMetadata file, String ruleId, String label) {
+        boolean isOwnLabelOfRule = store.metadata()
+                .find(AlertRule.KIND, file.project(), ruleId)
+                .filter(rule -> switch (rule.trigger().type()) {
+                    case REQUESTS, PERFORMANCE ->
+                        rule.sinceMs() <= Math.max(rule.createdMs(), file.createdMillis());
+                    case ANOMALY -> label.equals("kind");
+                    case PATTERN, RATE, ABSENCE, QUERY -> false;
+                })
+                .isPresent();
+        return !isOwnLabelOfRule && !SERVER_LABELS.contains(label);
     }
 
     /** Evaluates the rules of a project that are due, on the caller's thread. */

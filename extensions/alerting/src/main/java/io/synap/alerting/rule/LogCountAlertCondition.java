@@ -3,17 +3,21 @@ package io.synap.alerting.rule;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.synap.alerting.notification.AlertMatch;
 import io.synap.extension.text.TextTruncation;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.UploadedFileIds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -28,6 +32,7 @@ final class LogCountAlertCondition implements AlertCondition {
             Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("overflow", "true")));
 
     private static final int BUCKETS = 20;
+    private static final int FILES_MAX = 4;
 
     /** A group is evicted after it has been absent for the window plus this time. */
     private static final long GROUP_EXPIRY_MILLIS = Duration.ofDays(1).toMillis();
@@ -44,6 +49,36 @@ final class LogCountAlertCondition implements AlertCondition {
 
         /** The highest window count since the last evaluation. */
         private long peak;
+
+        /** The first uploaded files that have records in the group. */
+        private Set<String> files = new HashSet<>();
+
+        /** Whether a source other than an uploaded file has records in the group. */
+        private boolean hasOtherSource;
+
+        private void addSource(String source) {
+            if (!hasOtherSource && !files.contains(source)) {
+                hasOtherSource = !UploadedFileIds.matches(source);
+                if (!hasOtherSource && files.size() < FILES_MAX) {
+                    files.add(source);
+                }
+            }
+        }
+
+        SortedMap<String, String> labels() {
+            return labels;
+        }
+
+        boolean hasOtherSource() {
+            return hasOtherSource;
+        }
+
+        /** Forgets a deleted file, and returns whether the group's labels may be known only from it. */
+        boolean removeFile(UploadedFileMetadata file) {
+            example = "";
+            files.remove(file.id());
+            return !hasOtherSource && files.isEmpty() && lastMs >= file.createdMillis();
+        }
     }
 
     private final AlertConditionSpec spec;
@@ -91,6 +126,7 @@ final class LogCountAlertCondition implements AlertCondition {
         if (group.lastMs != millis) {
             group.example = TextTruncation.line(record.entry().body());
         }
+        group.addSource(record.source());
         int elapsedBuckets = elapsedBuckets(group, millis);
         System.arraycopy(group.counts, 0, group.counts, elapsedBuckets, group.counts.length - elapsedBuckets);
         Arrays.fill(group.counts, 0, elapsedBuckets, 0);

@@ -52,10 +52,7 @@ final class DeletedFileAlertsTest {
     }
 
     private void remove(String file) {
-        Eventually.untilAskingRarely(() -> SERVER.delete(files + "/" + file + "?hard=true")
-                .ok()
-                .path("removed")
-                .asBoolean());
+        SERVER.removeFile(files + "/" + file);
     }
 
     @Test
@@ -99,10 +96,11 @@ final class DeletedFileAlertsTest {
                     .ok();
             project.post(
                             "/rules",
-                            "{'id':'r','type':'rate','threshold':0,'window_ms':20000,'channels':['once','patient']}")
+                            "{'id':'r','type':'rate','threshold':0,'window_ms':20000,'group_by':['name'],"
+                                    + "'channels':['once','patient']}")
                     .ok();
             project.evaluate();
-            String file = upload(List.of("ERROR export of " + SECRET + " failed"));
+            String file = upload(List.of("level=error name=" + SECRET + " msg=\"export of " + SECRET + " failed\""));
             project.pass(40);
             Eventually.untilAskingRarely(() -> deadLetters().size() == 2);
             JsonNode before = deadLetters();
@@ -158,5 +156,46 @@ final class DeletedFileAlertsTest {
 
     private JsonNode deadLetters() {
         return project.get("/channels/once/dead-letters").path("data");
+    }
+
+    @Test
+    void labelsThatOnlyTheFileHadAreRedactedAndKeepTheirIncidentKey() {
+        project.rule("'type':'rate','threshold':0,'window_ms':600000,'group_by':['patient','level']");
+        String file =
+                upload(List.of("level=error msg=exported patient=" + SECRET, "level=error msg=paid patient=Sancho"));
+        project.send("level=error msg=paid patient=Sancho");
+        project.pass(10);
+        assertThat(project.told()).containsExactlyInAnyOrder("firing error " + SECRET, "firing error Sancho");
+
+        remove(file);
+        project.pass(20);
+
+        assertThat(project.get("/history").toString()).contains("Sancho").doesNotContain(SECRET);
+        assertThat(project.get("").toString()).contains("Sancho").doesNotContain(SECRET);
+        assertThat(project.rooms.table("alerts").scan())
+                .isNotEmpty()
+                .noneMatch(row -> new String(row.value(), UTF_8).contains(SECRET));
+        String key = SnakeCaseJson.digest(project.id, "r", new TreeMap<>(Map.of("level", "error", "patient", SECRET)));
+        assertThat(project.told()).hasSize(3).last().isEqualTo("resolved " + key + " error (deleted)");
+    }
+
+    @Test
+    void alertThatAnotherFileStillRaisesKeepsFiringUntilThatFileIsDeletedToo() {
+        project.rule("'type':'rate','threshold':0,'window_ms':600000,'group_by':['patient']");
+        String first = upload(List.of("level=error msg=exported patient=" + SECRET));
+        project.pass(10);
+        String second = upload(List.of("level=error msg=exported patient=" + SECRET));
+        project.pass(10);
+        assertThat(project.told()).containsExactly("firing " + SECRET);
+
+        remove(first);
+        project.pass(20);
+        assertThat(project.told()).hasSize(1);
+        assertThat(project.get("").toString()).contains(SECRET);
+
+        remove(second);
+        project.pass(20);
+        assertThat(project.told()).hasSize(2);
+        assertThat(project.get("/history").toString() + project.get("")).doesNotContain(SECRET);
     }
 }
