@@ -110,7 +110,7 @@ public final class LogAnalysisService implements ExtensionService {
         ai = new AiGateway(store, context.get(HttpAndMailTransport.class));
         ai.register(handlers);
         new LogSourceCommands(store, sources).register(handlers);
-        files = new FileUploadCommands(store, () -> worker != null);
+        files = new FileUploadCommands(store, () -> worker != null, index::eraseDeleted);
         files.register(handlers);
         new LogFormatCommands(store).register(handlers);
         new LogPatternCommands(store).register(handlers);

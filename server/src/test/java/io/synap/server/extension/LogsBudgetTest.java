@@ -102,7 +102,7 @@ public class LogsBudgetTest {
                     .contains("logs.project_bytes_max");
             assertThat(server.store().counters().evictions.getAsLong()).isZero();
             upload(server, server.newProject(), lines(10)).ok();
-            server.delete(PROJECTS + "audit/files/" + first + "?hard=true").ok();
+            server.removeFile(PROJECTS + "audit/files/" + first);
             upload(server, "audit", lines(10)).ok();
         }
     }

@@ -36,10 +36,7 @@ final class HardDeleteTest {
     }
 
     private void remove(String file) {
-        // A busy server replies with 202 before the file is removed.
-        Eventually.untilAskingRarely(() -> send("DELETE", "/files/" + file + "?hard=true", "")
-                .path("removed")
-                .asBoolean());
+        server.removeFile(project.path("/files/" + file));
     }
 
     private String patternWith(String word) {

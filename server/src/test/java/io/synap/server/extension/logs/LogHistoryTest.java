@@ -100,7 +100,7 @@ class LogHistoryTest {
                             == 1500);
             assertThat(exportedRecords(server)).isEqualTo(1510);
 
-            server.delete(SHOP + "/files/" + file + "?hard=true").ok();
+            server.removeFile(SHOP + "/files/" + file);
             Eventually.untilAskingRarely(
                     () -> stored(server, SHOP).path("bytes").asLong() < 100_000);
             assertThat(exportedRecords(server)).isEqualTo(10);
@@ -130,7 +130,7 @@ class LogHistoryTest {
             // An earlier purge in the range of an export is no loss.
             String purged = upload(server, SHOP, 1);
             upload(server, SHOP, 1);
-            server.delete(SHOP + "/files/" + purged + "?hard=true").ok();
+            server.removeFile(SHOP + "/files/" + purged);
             assertThat(server.get(SHOP + "/export/jsonl?from=0&source=" + last)
                             .text()
                             .lines())

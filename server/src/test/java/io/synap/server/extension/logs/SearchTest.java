@@ -153,7 +153,7 @@ class SearchTest {
 
         server.delete(project.path("/files/" + second)).ok();
         assertThat(project.find("*")).containsExactly("third", "first");
-        server.delete(project.path("/files/" + second + "?hard=true")).ok();
+        server.removeFile(project.path("/files/" + second));
         project.await(2);
 
         LogProjectRooms rooms = server.store().rooms(project.project());

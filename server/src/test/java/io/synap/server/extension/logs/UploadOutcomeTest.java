@@ -69,7 +69,7 @@ final class UploadOutcomeTest {
                 real.counters(),
                 real.clock());
         Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
-        new FileUploadCommands(store, () -> true).register(handlers::put);
+        new FileUploadCommands(store, () -> true, (_, _) -> true).register(handlers::put);
         var _ = Objects.requireNonNull(handlers.get(FileUploadDescriptors.UPLOAD_FILE))
                 .handle(new ExtensionRequest(
                         SnakeCaseJson.object().put("project", id),

@@ -86,7 +86,8 @@ class UploadTest {
     void nextUploadRemovesTheLinesOfAnAtomicUploadThatACrashHasInterrupted(boolean isAtomic, int records) {
         String file =
                 server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
-        UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, isAtomic);
+        UploadedFileMetadata interrupted =
+                new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, isAtomic, null);
         server.store().metadata().put(UploadedFileMetadata.KIND, id, file, interrupted);
 
         server.post(files + "?wait=true", "three").ok();
@@ -100,12 +101,40 @@ class UploadTest {
         server.post(files + "?wait=true", "kept").ok();
         String file =
                 server.post(files + "?wait=true", "one\ntwo").ok().get("id").asText();
-        UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, true);
+        UploadedFileMetadata interrupted = new UploadedFileMetadata(id, file, "a", 0, 0, -1, "", 1, 0, 0, true, null);
         server.store().metadata().put(UploadedFileMetadata.KIND, id, file, interrupted);
 
         server.extensions().analysis().start();
 
         Eventually.until(() -> records() == 1);
+    }
+
+    @Test
+    void crashBetweenTheResultsOfAFormRemovesAllItsFiles() {
+        server.post(files + "?wait=true", "kept").ok();
+        String part = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"\r\n\r\none\r\n";
+        JsonNode form = server.post(
+                        files + "?wait=true",
+                        part.repeat(3) + "--b--\r\n",
+                        "Content-Type",
+                        "multipart/form-data; boundary=b")
+                .ok();
+        String last = form.at("/others/1/id").asText();
+        String firstId = server.store()
+                .metadata()
+                .find(UploadedFileMetadata.KIND, id, last)
+                .orElseThrow()
+                .firstId();
+        UploadedFileMetadata interrupted =
+                new UploadedFileMetadata(id, last, "a", 0, 0, -1, "", 1, 0, 0, true, firstId);
+        server.store().metadata().put(UploadedFileMetadata.KIND, id, last, interrupted);
+
+        server.post(files + "?wait=true", "next").ok();
+
+        assertThat(records()).isEqualTo(2);
+        assertThat(server.get(files).ok().findValuesAsText("status"))
+                .filteredOn("failed"::equals)
+                .hasSize(3);
     }
 
     @Test
@@ -116,7 +145,7 @@ class UploadTest {
                         UploadedFileMetadata.KIND,
                         id,
                         "file-1",
-                        new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0, true));
+                        new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0, true, null));
 
         assertThat(server.get(files + "/file-1").ok().get("status").asText()).isEqualTo("failed");
     }

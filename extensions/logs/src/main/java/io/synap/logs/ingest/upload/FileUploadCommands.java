@@ -42,10 +42,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,13 +78,19 @@ public final class FileUploadCommands {
     private final ProjectMetadataStore metadata;
     private final MalwareScanner scanner;
     private final BooleanSupplier isPrimary;
+    private final BiPredicate<String, Duration> indexEraser;
     /** The running uploads by file id. Updated together with the metadata store. */
     private final Map<String, LogFileUpload> activeUploads = new ConcurrentHashMap<>();
 
     private final List<Consumer<UploadedFileMetadata>> removalListeners = new CopyOnWriteArrayList<>();
 
-    /** @param isPrimary whether this server is the primary, and therefore runs all active uploads */
-    public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
+    /**
+     * @param isPrimary whether this server is the primary, and therefore runs all active uploads
+     * @param indexEraser removes a project's deleted records from the search index, and tells whether it did so in time
+     */
+    public FileUploadCommands(
+            LogProjectStore store, BooleanSupplier isPrimary, BiPredicate<String, Duration> indexEraser) {
+        this.indexEraser = indexEraser;
         this.store = store;
         this.metadata = store.metadata();
         this.scanner = new MalwareScanner(
@@ -254,7 +262,9 @@ public final class FileUploadCommands {
             ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads)
             throws IOException {
         String name = validatedBaseName(request.text(NAME, nameInForm));
-        LogFileUpload upload = registerUpload(request.project(), name, content, LogIngester.encodingOf(request));
+        String firstId = uploads.isEmpty() ? null : uploads.getFirst().file().id();
+        LogFileUpload upload =
+                registerUpload(request.project(), name, firstId, content, LogIngester.encodingOf(request));
         uploads.add(upload);
         upload.run(scanner);
     }
@@ -269,7 +279,8 @@ public final class FileUploadCommands {
         return name.isEmpty() ? "upload.log" : name;
     }
 
-    private LogFileUpload registerUpload(String project, String name, InputStream content, TextEncoding encoding) {
+    private LogFileUpload registerUpload(
+            String project, String name, @Nullable String firstId, InputStream content, TextEncoding encoding) {
         String id = UploadedFileIds.random();
         UploadedFileMetadata file = new UploadedFileMetadata(
                 project,
@@ -282,7 +293,8 @@ public final class FileUploadCommands {
                 store.nowMillis(),
                 /* endedMillis= */ 0,
                 /* deletedMillis= */ 0,
-                /* isAtomic= */ true);
+                /* isAtomic= */ true,
+                firstId);
         return metadata.exclusively(() -> {
             LogFileUpload upload = new LogFileUpload(store, file, content, encoding);
             List<UploadedFileMetadata> files = metadata.list(UploadedFileMetadata.KIND, project);
@@ -306,7 +318,20 @@ public final class FileUploadCommands {
                 && !activeUploads.containsKey(file.id());
     }
 
+    /**
+     * The results of a large form take several writes, so other files of its request can be marked as completed. They
+     * go first, because only the abandoned file shows that they must.
+     */
     private void rollBackAbandoned(UploadedFileMetadata file) {
+        metadata.list(UploadedFileMetadata.KIND, file.project()).stream()
+                .filter(other -> other.request().equals(file.request())
+                        && other.endedMillis() != 0
+                        && other.error().isEmpty())
+                .forEach(this::purgeAndMarkAbandoned);
+        purgeAndMarkAbandoned(file);
+    }
+
+    private void purgeAndMarkAbandoned(UploadedFileMetadata file) {
         requestPurge(file);
         metadata.put(
                 UploadedFileMetadata.KIND,
@@ -462,6 +487,9 @@ public final class FileUploadCommands {
         boolean removed = hard && purge(rooms, id);
         if (removed) {
             removalListeners.forEach(listener -> listener.accept(file));
+            removed = indexEraser.test(file.project(), PURGE_WAIT);
+        }
+        if (removed) {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }
         return ExtensionReply.of(

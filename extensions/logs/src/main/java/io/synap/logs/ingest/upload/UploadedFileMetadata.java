@@ -3,6 +3,7 @@ package io.synap.logs.ingest.upload;
 import io.synap.logs.store.ProjectMetadataStore;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored metadata of an uploaded file. The content is kept only as log records. Immutable.
@@ -14,6 +15,7 @@ import java.util.stream.Collectors;
  * @param endedMillis when the upload ended; 0 while it runs, or if the server stopped during it
  * @param deletedMillis when the file was soft-deleted; 0 otherwise
  * @param isAtomic whether the lines are removed if the upload fails; stored files that lack the field keep them
+ * @param firstId the id of the first file of its request, if that is another file
  */
 public record UploadedFileMetadata(
         String project,
@@ -26,7 +28,8 @@ public record UploadedFileMetadata(
         long createdMillis,
         long endedMillis,
         long deletedMillis,
-        boolean isAtomic) {
+        boolean isAtomic,
+        @Nullable String firstId) {
     public static final ProjectMetadataStore.Kind<UploadedFileMetadata> KIND =
             new ProjectMetadataStore.Kind<>("file", UploadedFileMetadata.class);
 
@@ -36,6 +39,11 @@ public record UploadedFileMetadata(
                 .filter(file -> file.deletedMillis() != 0)
                 .map(UploadedFileMetadata::id)
                 .collect(Collectors.toSet());
+    }
+
+    /** Identifies the request that has uploaded the file. */
+    String request() {
+        return firstId == null ? id : firstId;
     }
 
     UploadedFileMetadata withResult(long totalBytes, long totalLines, long offset, String errorMessage, long millis) {
@@ -50,11 +58,23 @@ public record UploadedFileMetadata(
                 createdMillis,
                 millis,
                 deletedMillis,
-                isAtomic);
+                isAtomic,
+                firstId);
     }
 
     UploadedFileMetadata withDeletedMillis(long millis) {
         return new UploadedFileMetadata(
-                project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis, isAtomic);
+                project,
+                id,
+                name,
+                bytes,
+                lines,
+                lastOffset,
+                error,
+                createdMillis,
+                endedMillis,
+                millis,
+                isAtomic,
+                firstId);
     }
 }

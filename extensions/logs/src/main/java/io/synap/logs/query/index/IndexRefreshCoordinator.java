@@ -1,8 +1,11 @@
 package io.synap.logs.query.index;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -16,6 +19,9 @@ final class IndexRefreshCoordinator {
 
     private final Duration farViewAgeMax;
     private final Set<String> requestedProjects = new HashSet<>();
+    /** The projects whose deleted records a hard delete wants removed from the files. */
+    private final Map<String, CompletableFuture<Void>> requestedErasures = new HashMap<>();
+
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
     private long publishCount;
@@ -89,6 +95,25 @@ final class IndexRefreshCoordinator {
         return wasRequested;
     }
 
+    /** Asks the indexer to remove the tokens of a project's deleted records, and returns whether it did so in time. */
+    synchronized boolean erase(String project, Duration wait) {
+        CompletableFuture<Void> erasure = requestedErasures.computeIfAbsent(project, _ -> new CompletableFuture<>());
+        notifyAll();
+        waitUntil(erasure::isDone, wait.toNanos());
+        return erasure.isDone();
+    }
+
+    synchronized Map<String, CompletableFuture<Void>> takeRequestedErasures() {
+        Map<String, CompletableFuture<Void>> taken = Map.copyOf(requestedErasures);
+        requestedErasures.clear();
+        return taken;
+    }
+
+    synchronized void complete(CompletableFuture<Void> erasure) {
+        erasure.complete(null);
+        notifyAll();
+    }
+
     synchronized Set<String> takeRequestedProjects() {
         Set<String> taken = Set.copyOf(requestedProjects);
         requestedProjects.clear();
@@ -121,7 +146,8 @@ final class IndexRefreshCoordinator {
 
     /** Waits for work; false if the indexer must end. */
     synchronized boolean await(long nanos) {
-        waitUntil(() -> !requestedProjects.isEmpty() || isIntegrityCheckRequested, nanos);
+        waitUntil(
+                () -> !requestedProjects.isEmpty() || !requestedErasures.isEmpty() || isIntegrityCheckRequested, nanos);
         return !isStopped();
     }
 

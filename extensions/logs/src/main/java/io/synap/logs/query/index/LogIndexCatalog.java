@@ -136,6 +136,7 @@ final class LogIndexCatalog implements Closeable {
         partition.bytes = 0;
         for (SegmentCommitInfo each : commit) {
             partition.bytes += each.sizeInBytes();
+            partition.hasDeletedText |= each.hasDeletions();
         }
         return commit;
     }
@@ -269,6 +270,38 @@ final class LogIndexCatalog implements Closeable {
             IOUtils.rm(partition.folder);
         } else if (deletesDocuments) {
             getOrOpenWriter(partition).delete(project);
+        } else {
+            partition.hasDeletedText = true;
+        }
+    }
+
+    /** Deletes the documents of a slice's events before this offset. */
+    void trimSlice(String project, Slice slice, long firstOffset) throws IOException {
+        getOrOpenWriter(slice.partition()).delete(project, 0, firstOffset);
+        putSlice(project, slice.with(slice.checkpoint().withOffsets(firstOffset, slice.range().next())));
+    }
+
+    /**
+     * Removes the tokens of all deleted and expired records from the files. Lucene only marks a document as deleted, so
+     * this rewrites the segments that have such documents.
+     */
+    void expungeDeleted() throws IOException {
+        for (Map.Entry<LogIndexPartition, Set<String>> each : partitions.entrySet()) {
+            LogIndexPartition partition = each.getKey();
+            for (String project : List.copyOf(each.getValue())) {
+                Slice slice = coverageOf(project).in(partition).orElseThrow();
+                long first = coverageOf(project).room().first();
+                if (slice.range().first() < first && first < slice.range().next()) {
+                    trimSlice(project, slice, first);
+                }
+            }
+            if (partition.hasDeletedText) {
+                LogIndexWriter writer = getOrOpenWriter(partition);
+                writer.expungeAllBut(each.getValue());
+                writer.refresh();
+                commit(partition, writer);
+                partition.hasDeletedText = false;
+            }
         }
     }
 

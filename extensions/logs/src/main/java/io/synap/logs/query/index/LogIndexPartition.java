@@ -39,6 +39,9 @@ final class LogIndexPartition {
     long bytes;
     long documents;
 
+    /** Whether the files may have tokens of records that the rooms no longer have. */
+    boolean hasDeletedText;
+
     // Guarded by this.
     private @Nullable DirectoryReader reader;
     /** Whether the reader is a writer's near-real-time reader, which includes uncommitted documents. */

@@ -3,8 +3,10 @@ package io.synap.logs.query.index;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.lucene.document.NumericDocValuesField;
 import org.apache.lucene.index.ConcurrentMergeScheduler;
 import org.apache.lucene.index.DirectoryReader;
@@ -12,14 +14,19 @@ import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.LogDocMergePolicy;
+import org.apache.lucene.index.SegmentCommitInfo;
+import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause.Occur;
 import org.apache.lucene.search.BooleanQuery;
+import org.apache.lucene.search.MatchAllDocsQuery;
 import org.apache.lucene.search.Query;
+import org.apache.lucene.search.TermInSetQuery;
 import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +41,7 @@ final class LogIndexWriter implements Closeable {
     private final LogIndexPartition partition;
     private final Directory directory;
     private final IndexWriter writer;
+    private final ConcurrentMergeScheduler merges = mergeScheduler();
     private final LuceneDocumentBuilder documents = new LuceneDocumentBuilder();
     private @Nullable DirectoryReader reader;
 
@@ -42,7 +50,7 @@ final class LogIndexWriter implements Closeable {
         this.partition = partition;
         directory = FSDirectory.open(partition.folder);
         try {
-            writer = new IndexWriter(directory, config(bufferMegabytes));
+            writer = new IndexWriter(directory, config(bufferMegabytes).setMergeScheduler(merges));
         } catch (IOException | RuntimeException e) {
             IOUtils.closeWhileHandlingException(directory);
             throw e;
@@ -52,23 +60,39 @@ final class LogIndexWriter implements Closeable {
     private static IndexWriterConfig config(double bufferMegabytes) {
         // This policy merges only adjacent segments, so documents stay in ingestion order, which is close to time
         // order.
-        LogDocMergePolicy policy = new LogDocMergePolicy();
+        LogDocMergePolicy policy = new LogDocMergePolicy() {
+            /** Rewrites each segment alone, because the inherited method ignores the limit of the segment size. */
+            @Override
+            public MergeSpecification findForcedDeletesMerges(SegmentInfos segments, MergeContext context)
+                    throws IOException {
+                MergeSpecification rewrites = new MergeSpecification();
+                for (SegmentCommitInfo each : segments) {
+                    if (context.numDeletesToMerge(each) > 0) {
+                        rewrites.add(new OneMerge(List.of(each)));
+                    }
+                }
+                return rewrites;
+            }
+        };
         policy.setMaxMergeDocs(MERGED_DOCUMENTS_MAX);
         // Always use compound files, so that each segment needs one memory mapping.
         policy.setNoCFSRatio(1);
-        ConcurrentMergeScheduler merges = new ConcurrentMergeScheduler() {
+        return new IndexWriterConfig()
+                .setRAMBufferSizeMB(bufferMegabytes)
+                .setMergePolicy(policy)
+                .setMaxFullFlushMergeWaitMillis(0)
+                .setCommitOnClose(false);
+    }
+
+    private static ConcurrentMergeScheduler mergeScheduler() {
+        ConcurrentMergeScheduler scheduler = new ConcurrentMergeScheduler() {
             @Override
             protected void handleMergeException(Throwable failure) {
                 // The writer has closed itself with this cause, and the indexer reports it.
             }
         };
-        merges.setMaxMergesAndThreads(4, 1);
-        return new IndexWriterConfig()
-                .setRAMBufferSizeMB(bufferMegabytes)
-                .setMergePolicy(policy)
-                .setMergeScheduler(merges)
-                .setMaxFullFlushMergeWaitMillis(0)
-                .setCommitOnClose(false);
+        scheduler.setMaxMergesAndThreads(4, 1);
+        return scheduler;
     }
 
     /** Throws if a merge has failed, or if the folder was removed. */
@@ -85,6 +109,7 @@ final class LogIndexWriter implements Closeable {
     }
 
     void delete(String project) throws IOException {
+        partition.hasDeletedText = true;
         writer.deleteDocuments(termOf(project));
     }
 
@@ -94,10 +119,29 @@ final class LogIndexWriter implements Closeable {
                 LuceneDocumentBuilder.POSITION,
                 from * LuceneDocumentBuilder.POSITIONS_PER_EVENT,
                 to * LuceneDocumentBuilder.POSITIONS_PER_EVENT - 1);
+        partition.hasDeletedText = true;
         writer.deleteDocuments(new BooleanQuery.Builder()
                 .add(new TermQuery(termOf(project)), Occur.FILTER)
                 .add(positionRange, Occur.FILTER)
                 .build());
+    }
+
+    /**
+     * Deletes the documents of all other projects, and rewrites the segments that have deleted documents. The next
+     * refresh and commit remove the former files.
+     */
+    void expungeAllBut(Set<String> projects) throws IOException {
+        List<BytesRef> keys = projects.stream().map(each -> termOf(each).bytes()).toList();
+        writer.deleteDocuments(new BooleanQuery.Builder()
+                .add(MatchAllDocsQuery.INSTANCE, Occur.FILTER)
+                .add(new TermInSetQuery(LuceneDocumentBuilder.KEYS, keys), Occur.MUST_NOT)
+                .build());
+        writer.flush();
+        // A merge that began before a deletion copies the deleted documents, and its segments cannot be rewritten.
+        merges.sync();
+        var _ = writer.forceMergeDeletes(/* doWait= */ true);
+        merges.sync();
+        ensureOpen();
     }
 
     private static Term termOf(String project) {

@@ -20,8 +20,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +52,12 @@ final class LogIndexer implements AutoCloseable {
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(30);
     private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
+    /**
+     * How often the tokens of deleted and expired records are removed from the files, if no hard delete waits for it.
+     * The pause is at least {@link #SWEEP_INTERVAL_FACTOR} times as long as the last removal.
+     */
+    private static final Duration EXPUNGE_INTERVAL = Duration.ofMinutes(1);
+
     private final LogProjectStore store;
     private final LogIndexSettings settings;
     private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator(LAGGING_VIEW_AGE_MAX);
@@ -64,6 +72,10 @@ final class LogIndexer implements AutoCloseable {
     /** The time since which each project has continuously had pending work. */
     private final Map<String, Long> laggingSinceNanos = new HashMap<>();
 
+    /** The hard deletes that wait for the removal of their tokens, by project. */
+    private final Map<String, CompletableFuture<Void>> erasures = new HashMap<>();
+
+    private long nextExpungeNanos = System.nanoTime() + EXPUNGE_INTERVAL.toNanos();
     private @Nullable TemporaryIndexDirectory temporaryDirectory;
 
     /**
@@ -118,12 +130,16 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void runRound() throws IOException {
-        Set<String> requestedProjects = refreshCoordinator.takeRequestedProjects();
+        takeErasures();
+        Set<String> requestedProjects = new HashSet<>(refreshCoordinator.takeRequestedProjects());
+        requestedProjects.addAll(erasures.keySet());
         if (System.nanoTime() - nextSweepNanos >= 0) {
             sweepAllRooms();
         }
         requestedProjects.forEach(this::pollProject);
         if (catalog == null && laggingRooms.isEmpty() && !hasStoredIndex()) {
+            erasures.values().forEach(refreshCoordinator::complete);
+            erasures.clear();
             return;
         }
         LogIndexCatalog openCatalog = catalog == null ? openCatalog() : catalog;
@@ -135,6 +151,7 @@ final class LogIndexer implements AutoCloseable {
         for (String project : scheduledProjects) {
             indexProject(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
         }
+        expungeIfDue(openCatalog, hasDiskSpace);
         // A rebuild ends once no room lags, unless indexing has merely stopped for lack of disk space.
         isRebuilding &= !hasDiskSpace || !laggingRooms.isEmpty();
         boolean endsRebuild = !isRebuilding && refreshCoordinator.status().state() == State.REBUILDING;
@@ -155,6 +172,33 @@ final class LogIndexer implements AutoCloseable {
         }
         if (!isRecovering) {
             reportCurrentState(hasDiskSpace);
+        }
+    }
+
+    private void takeErasures() {
+        refreshCoordinator.takeRequestedErasures().forEach((project, erasure) -> {
+            CompletableFuture<Void> earlier = erasures.put(project, erasure);
+            if (earlier != null) {
+                var _ = erasure.thenRun(() -> earlier.complete(null));
+            }
+            Optional.ofNullable(projectIndexers.get(project)).ifPresent(ProjectLogIndexer::requestPurgeCheck);
+        });
+    }
+
+    /** Removes deleted tokens from the files, periodically or when the purged events of a hard delete are found. */
+    private void expungeIfDue(LogIndexCatalog openCatalog, boolean hasDiskSpace) throws IOException {
+        List<String> ready = erasures.keySet().stream()
+                .filter(project -> projectIndexers.containsKey(project)
+                        ? projectIndexers.get(project).hasDeletedPurgedEvents()
+                        : openCatalog.coverageOf(project).slices().isEmpty())
+                .toList();
+        long start = System.nanoTime();
+        if (!ready.isEmpty() || (hasDiskSpace && start - nextExpungeNanos >= 0)) {
+            openCatalog.expungeDeleted();
+            refreshCoordinator.markStale();
+            long end = System.nanoTime();
+            nextExpungeNanos = end + Math.max(EXPUNGE_INTERVAL.toNanos(), (end - start) * SWEEP_INTERVAL_FACTOR);
+            ready.forEach(project -> refreshCoordinator.complete(Objects.requireNonNull(erasures.remove(project))));
         }
     }
 
@@ -250,6 +294,9 @@ final class LogIndexer implements AutoCloseable {
         ProjectLogIndexer logIndexer = projectIndexers.containsKey(project)
                 ? projectIndexers.get(project)
                 : new ProjectLogIndexer(store, project, openCatalog);
+        if (erasures.containsKey(project) && !projectIndexers.containsKey(project)) {
+            logIndexer.requestPurgeCheck();
+        }
         markDirty();
         try {
             RoomInfo room = logIndexer.syncForOneTimeSlice(

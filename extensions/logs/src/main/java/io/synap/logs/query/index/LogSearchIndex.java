@@ -144,6 +144,15 @@ public final class LogSearchIndex implements AutoCloseable {
         return offset -> Math.min(coverage.skip(offset, from, to), room.nextOffset());
     }
 
+    /**
+     * Removes the tokens of a project's deleted records from this node's files.
+     *
+     * @return false if that is not finished in time; it continues
+     */
+    public boolean eraseDeleted(String project, Duration wait) {
+        return ensureStarted().erase(project, wait);
+    }
+
     /** The current indexing lag. */
     public LogIndexLag lag(String project) {
         return lag(project, Duration.ZERO);

@@ -79,6 +79,17 @@ final class ProjectLogIndexer {
         this.purgeScan = new PurgedEventScan(rooms, catalog);
     }
 
+    /** Makes the next step compare the index with the room, and look for purged events without delay. */
+    void requestPurgeCheck() {
+        caughtUpRoom = null;
+        purgeScan.skipPause();
+    }
+
+    /** Whether the documents of all events that the room had purged at the last step are deleted. */
+    boolean hasDeletedPurgedEvents() {
+        return purgeScan.isComplete();
+    }
+
     boolean hasWork(RoomInfo room) {
         return !room.equals(caughtUpRoom)
                 || (isHistoryBackoffOver() && (purgeScan.hasWork() || backfillDay.isPresent()));
@@ -200,8 +211,7 @@ final class ProjectLogIndexer {
                 catalog.removeSlice(project, each.partition(), deletesDocuments);
             } else if (range.first() < firstOffset
                     && (firstOffset > room.first() || catalog.hasWriter(each.partition()))) {
-                catalog.getOrOpenWriter(each.partition()).delete(project, 0, firstOffset);
-                catalog.putSlice(project, each.with(each.checkpoint().withOffsets(firstOffset, range.next())));
+                catalog.trimSlice(project, each, firstOffset);
             }
         }
     }

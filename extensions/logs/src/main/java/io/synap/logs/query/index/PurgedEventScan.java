@@ -37,6 +37,9 @@ final class PurgedEventScan {
     /** Set when the hole count is unreliable: retention can drop as many holes as a concurrent purge creates. */
     private boolean needsFullScan;
 
+    private boolean skipsPause;
+    private boolean scanSkippedPause;
+    private boolean isComplete;
     private long endedNanos = System.nanoTime();
     private long spentNanos;
 
@@ -46,12 +49,24 @@ final class PurgedEventScan {
     }
 
     boolean hasWork() {
-        return !pending.isEmpty() || isFullScanDue();
+        return !pending.isEmpty() || skipsPause || isFullScanDue();
     }
 
     private boolean isFullScanDue() {
-        return needsFullScan
-                && System.nanoTime() - endedNanos > Math.max(FULL_SCAN_PAUSE_MIN.toNanos(), spentNanos * PAUSE_FACTOR);
+        long pauseNanos = Math.max(FULL_SCAN_PAUSE_MIN.toNanos(), spentNanos * PAUSE_FACTOR);
+        return needsFullScan && (skipsPause || System.nanoTime() - endedNanos > pauseNanos);
+    }
+
+    /** Scans without a pause until {@link #isComplete}. */
+    void skipPause() {
+        skipsPause = true;
+        scanSkippedPause = false;
+        isComplete = false;
+    }
+
+    /** Whether a step since {@link #skipPause} has found nothing left to scan. */
+    boolean isComplete() {
+        return isComplete;
     }
 
     void cancel() {
@@ -65,10 +80,12 @@ final class PurgedEventScan {
         setRoom(room, Math.min(indexedRoom.holes(), room.holes()));
         if (pending.isEmpty()) {
             if (room.holes() <= indexedRoom.holes() && !isFullScanDue()) {
+                complete();
                 return;
             }
             remainingPurgedEvents = needsFullScan ? Long.MAX_VALUE : room.holes() - indexedRoom.holes();
             needsFullScan = false;
+            scanSkippedPause = skipsPause;
             holesAtScanStart = room.holes();
             nextOffset = 0;
             survivingEvents = 0;
@@ -89,7 +106,16 @@ final class PurgedEventScan {
                 // Only partitions with an open writer are committed, so open this one to persist the count.
                 var _ = catalog.getOrOpenWriter(coverage().slices().getLast().partition());
             }
+            // Under constant retention a full scan is always needed, so one that began after the request suffices.
+            if (scanSkippedPause) {
+                complete();
+            }
         }
+    }
+
+    private void complete() {
+        skipsPause = false;
+        isComplete = true;
     }
 
     private void scanPage(Slice slice, long first) throws IOException {
