@@ -23,6 +23,7 @@ import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.DeadLetterLimitUpgrade;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.MemoryPrefaulter;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -84,6 +85,7 @@ public final class SynapServer {
     private final SynapConfig config;
     private final NodeStorage storage;
     private final ExpirySweeper expirySweeper;
+    private final DeadLetterLimitUpgrade deadLetterLimits;
     private final MemoryPrefaulter prefaulter;
     private final ChangeFeed changeFeed;
     private final Vertx vertx;
@@ -168,6 +170,7 @@ public final class SynapServer {
                 storage.node(),
                 config.expiry().intervalMillis(),
                 config.expiry().batch());
+        this.deadLetterLimits = new DeadLetterLimitUpgrade(storage.node());
         this.prefaulter = new MemoryPrefaulter(storage.node());
     }
 
@@ -338,6 +341,7 @@ public final class SynapServer {
         }
         // Replication starts after the client ports are open, because it announces them to replicas.
         replicationService.start();
+        deadLetterLimits.start();
         if (followsFullSync) {
             ClusterWiring.catchUpAfterLoad(config, platform, storage, replicationService);
         }
@@ -648,6 +652,7 @@ public final class SynapServer {
         if (audit != null) {
             audit.close();
         }
+        deadLetterLimits.close();
         expirySweeper.close();
         prefaulter.close();
         storage.stopSealing();

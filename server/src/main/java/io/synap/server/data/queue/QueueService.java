@@ -27,6 +27,7 @@ import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ConnectedConsumer;
+import io.synap.server.core.node.DeadLetterLimitUpgrade;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WaitingReceive;
@@ -92,6 +93,7 @@ public final class QueueService {
         QueueArgumentValidator.check(
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue name must have 1 to 512 bytes");
+        DeadLetterLimitUpgrade.onLimitRequested(access, changes.getOrDefault(QueueSetting.DEAD_LETTERS_MAX, 0L));
         if (mode != ConfigureMode.EITHER) {
             return createOrUpdate(queue, mode, changes);
         }

@@ -14,6 +14,7 @@ import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
 import io.synap.protocol.oplog.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.node.DeadLetterLimitUpgrade;
 import io.synap.server.core.node.RestrictionException;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
@@ -78,6 +79,7 @@ public final class SharedGroupService {
     public OperationOutcome create(
             NativeRange room, NativeRange group, Config config, Start start, long entriesRead, boolean createRoom) {
         validate(config);
+        DeadLetterLimitUpgrade.onLimitRequested(access, config.deadLettersMax());
         if (createRoom) {
             StreamLimits.checkName(room.length());
         }
@@ -158,6 +160,7 @@ public final class SharedGroupService {
 
     public OperationOutcome configure(NativeRange room, NativeRange group, Config config) {
         validate(config);
+        DeadLetterLimitUpgrade.onLimitRequested(access, config.deadLettersMax());
         return execute(new SharedGroupOperation.Configure(Bytes.of(room), validatedName(group), config));
     }
 

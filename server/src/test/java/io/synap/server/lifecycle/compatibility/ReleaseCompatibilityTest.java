@@ -8,6 +8,7 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.node.DeadLetterLimitUpgrade;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -154,6 +155,27 @@ class ReleaseCompatibilityTest {
         } finally {
             server.close();
         }
+    }
+
+    @Test
+    void formerDefaultLimitOfDeadLettersIsLiftedButAChosenOneStays() throws Exception {
+        String queue = "/api/v1/queues/paused";
+        String group = "/api/v1/streams/orders/groups/billing";
+        try (TestServer server = open(LATEST, "data-closed", LATEST)) {
+            Eventually.holds(() -> deadLettersMax(server, queue) == Integer.MAX_VALUE
+                    && deadLettersMax(server, group) == Integer.MAX_VALUE);
+            client.ask(server, "PUT " + queue + " {\"dead_letters_max\":100000}");
+            Eventually.holds(() -> server.node().records().get("dead-letter-limit-chosen") != null);
+
+            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node())) {
+                upgrade.liftOnce();
+            }
+            assertThat(deadLettersMax(server, queue)).isEqualTo(100_000);
+        }
+    }
+
+    private int deadLettersMax(TestServer server, String path) throws Exception {
+        return client.ask(server, "GET " + path).findPath("dead_letters_max").asInt();
     }
 
     /** With -Dsynap.release=NAME, the recorded fixture is saved as that of a released version. */
@@ -314,8 +336,14 @@ class ReleaseCompatibilityTest {
             for (int i = 0; i < expected.size(); i++) {
                 compare(expected.get(i), actual.get(i), where + "[" + i + "]", broken);
             }
-        } else if (!expected.equals(actual)) {
+        } else if (!expected.equals(actual) && !isLiftedLimit(expected, actual, where)) {
             broken.add(where + " is " + (actual.isMissingNode() ? "gone" : actual) + ", not " + expected);
         }
+    }
+
+    private static boolean isLiftedLimit(JsonNode expected, JsonNode actual, String where) {
+        return where.endsWith(".dead_letters_max")
+                && expected.asInt() == 100_000
+                && actual.asInt() == Integer.MAX_VALUE;
     }
 }

@@ -1,0 +1,230 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.queue.Queue;
+import io.synap.engine.stream.RoomConsumerGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueSetting;
+import io.synap.protocol.oplog.SharedGroupOperation;
+import io.synap.server.core.value.NativeByteString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lifts the limit of 100,000 dead letters that version 1.2 stored as its default in each queue and shared group. It
+ * runs whenever the node becomes a primary, and logs ordinary configure operations, which members of 1.2 understand.
+ * Thread-safe.
+ *
+ * <p>The state does not tell a default from a choice. So the first request that asks for exactly this limit stores a
+ * system record, which ends the upgrade for the shard group. Other data never gets the record.
+ */
+public final class DeadLetterLimitUpgrade implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DeadLetterLimitUpgrade.class);
+    private static final String RECORD = "dead-letter-limit-chosen";
+    private static final long FORMER_DEFAULT = 100_000;
+    private static final int UNLIMITED = Integer.MAX_VALUE;
+    private static final long RETRY_SECONDS = 1;
+    private static final int OPERATION_BYTES_MAX = 4096;
+
+    private record Group(int database, byte[] room, byte[] name) {}
+
+    private final DataNode node;
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    /** One waiting run covers all role changes before its start. */
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
+            0,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(1),
+            Thread.ofPlatform().name("synap-upgrade").daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+
+    // Confined to the thread of a run.
+    private final OperationBatch batch = new OperationBatch();
+    private final NativeByteString name = new NativeByteString();
+    private @Nullable ShardAccessor accessor;
+
+    public DeadLetterLimitUpgrade(DataNode node) {
+        this.node = node;
+    }
+
+    /** Runs now if the node is a primary, and whenever it becomes one. */
+    public void start() {
+        node.onRoleChange(this::schedule);
+        schedule();
+    }
+
+    /** Call before a request sets a limit of dead letters, so that no later run takes it for the former default. */
+    public static void onLimitRequested(ShardAccessor access, long limit) {
+        if (limit == FORMER_DEFAULT) {
+            access.requireWritableRole();
+            // The record is written on another thread. A crash before that write lifts the chosen limit.
+            var _ = access.node.records().put(RECORD, Bytes.utf8("1"), 0).whenComplete((_, failure) -> {
+                if (failure != null
+                        && !(failure instanceof SynapException e && e.code() == ErrorCode.VERSION_MISMATCH)) {
+                    LOG.warn("the next primary may lift the chosen limit of 100000 dead letters", failure);
+                }
+            });
+        }
+    }
+
+    private void schedule() {
+        if (node.role() == ReplicationRole.PRIMARY) {
+            executor.execute(this::liftOnce);
+        }
+    }
+
+    /** Makes one run on the caller's thread. It must not overlap another run. */
+    public void liftOnce() {
+        try {
+            boolean isDone = node.records().get(RECORD) != null;
+            while (!isDone && node.role() == ReplicationRole.PRIMARY) {
+                isDone = tryLiftAll() || closed.await(RETRY_SECONDS, TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean tryLiftAll() throws InterruptedException {
+        boolean isComplete = true;
+        for (int index = 0; index < HashSlots.SHARDS && closed.getCount() > 0; index++) {
+            try {
+                liftShard(index);
+            } catch (SynapException e) {
+                // The shard is busy or migrating, or the node accepts no writes.
+                LOG.debug("the dead-letter limits of shard {} cannot be lifted yet", index, e);
+                isComplete = false;
+            }
+        }
+        return isComplete;
+    }
+
+    private void liftShard(int index) throws InterruptedException {
+        List<byte[]> queues = new ArrayList<>();
+        List<Group> groups = new ArrayList<>();
+        Shard shard = node.shard(index);
+        shard.lockForInspection();
+        try {
+            if (shard.isServed()) {
+                shard.queues().queuesAfter(null).forEach(queue -> {
+                    if (hasFormerDefault(queue)) {
+                        queues.add(queue.name());
+                    }
+                });
+                shard.streams().roomIndex().all().forEach(room -> addGroups(room, groups));
+            }
+        } finally {
+            shard.unlock();
+        }
+        for (byte[] queue : queues) {
+            write(index, 0, () -> liftQueue(shard, queue));
+        }
+        for (Group group : groups) {
+            write(index, group.database(), () -> liftGroup(shard, group));
+        }
+    }
+
+    /** A queue that drops or expires messages has this limit also when it is new. */
+    private static boolean hasFormerDefault(Queue queue) {
+        return queue.setting(QueueSetting.DEAD_LETTERS_MAX) == FORMER_DEFAULT
+                && queue.setting(QueueSetting.OVERFLOW) == 0
+                && queue.setting(QueueSetting.MESSAGE_TTL_MILLIS) == 0;
+    }
+
+    private static void addGroups(StreamRoom room, List<Group> found) {
+        RoomConsumerGroups groups = room.groups();
+        if (groups != null) {
+            for (SharedConsumerGroup group : groups.all()) {
+                if (group.config().deadLettersMax() == FORMER_DEFAULT) {
+                    found.add(new Group(room.database(), room.name(), group.name()));
+                }
+            }
+        }
+    }
+
+    /** Reads and writes in one transaction, because a client may have changed the settings since the scan. */
+    private void write(int index, int database, Supplier<Optional<Operation>> change) throws InterruptedException {
+        ShardAccessor access = accessor == null ? node.newAccessor() : accessor;
+        accessor = access;
+        access.refreshClockAndBudget();
+        access.awaitLogSpace(OPERATION_BYTES_MAX);
+        access.selectDatabase(database);
+        access.begin(1L << index);
+        try {
+            change.get().ifPresent(operation -> {
+                batch.clear();
+                batch.add(operation);
+                var _ = access.write(batch.operation(0), ShardAccessor.noSink());
+            });
+        } finally {
+            access.commit();
+            access.endBatch();
+            var _ = access.takeAwaitedPosition();
+        }
+    }
+
+    private Optional<Operation> liftQueue(Shard shard, byte[] queue) {
+        NativeRange key = name.set(queue);
+        return Optional.ofNullable(shard.queues().find(key.address(), key.length()))
+                .filter(DeadLetterLimitUpgrade::hasFormerDefault)
+                .map(_ -> new QueueOperation.Configure(
+                        Bytes.of(key),
+                        QueueOperation.ConfigureMode.UPDATE,
+                        Map.of(QueueSetting.DEAD_LETTERS_MAX, (long) UNLIMITED)));
+    }
+
+    private Optional<Operation> liftGroup(Shard shard, Group group) {
+        shard.selectDatabase(group.database());
+        NativeRange room = name.set(group.room());
+        Bytes roomName = Bytes.of(room);
+        Optional<RoomConsumerGroups> groups = Optional.ofNullable(shard.streams().find(room.address(), room.length()))
+                .map(StreamRoom::groups);
+        NativeRange key = name.set(group.name());
+        return groups.map(all -> all.find(key.address(), key.length()))
+                .map(SharedConsumerGroup::config)
+                .filter(config -> config.deadLettersMax() == FORMER_DEFAULT)
+                .map(config -> new SharedGroupOperation.Configure(roomName, Bytes.of(key), withoutLimit(config)));
+    }
+
+    private static SharedGroupOperation.Config withoutLimit(SharedGroupOperation.Config config) {
+        return new SharedGroupOperation.Config(
+                config.leaseMillis(),
+                config.deliveriesMax(),
+                config.backoffMinMillis(),
+                config.backoffMaxMillis(),
+                config.retainsUnprocessed(),
+                UNLIMITED,
+                config.pendingMax(),
+                config.keepsDeadLetters());
+    }
+
+    /** Waits until a running upgrade has finished its current shard. */
+    @Override
+    public void close() {
+        closed.countDown();
+        // The interrupt ends a wait for log space.
+        var _ = executor.shutdownNow();
+        executor.close();
+    }
+}
