@@ -12,6 +12,11 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
         return new AuditEvent(type, shorten(user), shorten(address), Map.copyOf(details));
     }
 
+    /** Whether events of this type need no credentials or permission, so that any client can cause them. */
+    static boolean isRefusal(String type) {
+        return type.equals("login.failed") || type.endsWith(".refused");
+    }
+
     private static String shorten(String text) {
         return TextTruncation.abridge(text, TEXT_CHARS_MAX);
     }

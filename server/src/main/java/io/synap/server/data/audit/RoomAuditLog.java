@@ -120,7 +120,9 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
 
     @Override
     public void record(String type, String user, String address, Map<String, String> details) {
-        if (!queue.offer(AuditEvent.of(type, user, address, details))) {
+        // Refusals leave a part of the queue to the other events, because any client can cause them.
+        boolean isFull = AuditEvent.isRefusal(type) && queue.remainingCapacity() <= QUEUED_EVENTS_MAX / 4;
+        if (isFull || !queue.offer(AuditEvent.of(type, user, address, details))) {
             countLostEvent();
         }
     }

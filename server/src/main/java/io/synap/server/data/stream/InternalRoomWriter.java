@@ -4,12 +4,14 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
+import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.protocol.oplog.StreamOperation.Settings;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -87,6 +89,12 @@ public final class InternalRoomWriter {
     public void append() throws InterruptedException {
         access.awaitLogSpace(streams.encodedBytes() + OVERHEAD_BYTES);
         throwIfRejected(streams.append(ShardAccessor.noSink()));
+    }
+
+    /** @throws SynapException as {@link #configure} */
+    public void remove(byte[] room, EventId id) throws InterruptedException {
+        access.awaitLogSpace(room.length + OVERHEAD_BYTES);
+        throwIfRejected(streams.remove(name.set(room), List.of(id)));
     }
 
     private static void throwIfRejected(OperationOutcome outcome) {

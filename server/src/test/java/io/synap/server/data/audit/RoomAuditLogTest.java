@@ -126,6 +126,36 @@ final class RoomAuditLogTest {
         assertThatThrownBy(() -> client.beginAppend(room, true)).isInstanceOf(SynapException.class);
     }
 
+    @Test
+    void floodOfRefusalsReplacesOnlyRefusalsAlsoAfterARestart() {
+        for (int run = 0; run < 2; run++) {
+            try (RoomAuditLog log = new RoomAuditLog(node, "audit", 10, HOUR_MILLIS)) {
+                log.record("user.created", "admin" + run, "10.0.0.3", Map.of());
+                for (int i = 0; i < 100; i++) {
+                    log.record(i % 2 == 0 ? "login.failed" : "permission.refused", "user" + i, "10.0.0.1", Map.of());
+                }
+            }
+        }
+
+        assertThat(events().stream().map(event -> event.split(" ", -1)[1]))
+                .hasSize(10)
+                .startsWith("admin0", "admin1", "user92")
+                .endsWith("user99");
+    }
+
+    @Test
+    void roomThatIsFullOfOtherEventsStillKeepsTheNewestRefusals() {
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 10, HOUR_MILLIS)) {
+            for (int i = 0; i < 30; i++) {
+                log.record(i < 10 ? "user.created" : "login.failed", "user" + i, "10.0.0.1", Map.of());
+            }
+        }
+
+        assertThat(events())
+                .filteredOn(event -> event.startsWith("login.failed"))
+                .hasSize(6);
+    }
+
     private static String text(StreamEventFieldCursor event, int field) {
         assertThat(event.seek(field)).isTrue();
         return new String(RawMemory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
@@ -139,7 +169,7 @@ final class RoomAuditLogTest {
             StreamRoom found =
                     Objects.requireNonNull(streams.lockAndFindRoom(room.set("audit".getBytes(StandardCharsets.UTF_8))));
             StreamEventFieldCursor cursor = new StreamEventFieldCursor();
-            for (long offset = found.firstOffset(); offset < found.nextOffset(); offset++) {
+            for (long offset = found.ceiling(0); offset >= 0; offset = found.ceiling(offset + 1)) {
                 long event = found.event(offset);
                 events.add(Stream.of(
                                 StreamEventFieldFormat.EVENT,
