@@ -6,10 +6,14 @@ import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
+import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Imports a large Redis key into Synap in chunks. The chunks go to a temporary key that is renamed when it is complete;
@@ -37,18 +41,24 @@ final class LargeKeyImporter {
     private boolean hasStarted;
     private boolean hasLostMemoryBytes;
 
-    /**
-     * Whether a consumer group's pending entry could not be recreated, because XCLAIM ignores IDs whose stream entry
-     * was deleted.
-     */
-    private boolean hasLostPending;
+    /** The pending entries that XCLAIM has ignored because their events were deleted, by id. */
+    private final SortedMap<StreamId, List<RdbValueElement.Pending>> withoutEvents = new TreeMap<>();
+
+    private long withoutEventsCount;
+
+    /** The pending entry of each XCLAIM in {@link #commands}. */
+    private final IdentityHashMap<List<Object>, RdbValueElement.Pending> claims = new IdentityHashMap<>();
 
     LargeKeyImporter(RedisImportTarget target, ImportedKey key) {
+        this(target, key, temporaryName(key.name()), !target.replaces() && target.has(key));
+    }
+
+    private LargeKeyImporter(RedisImportTarget target, ImportedKey key, byte[] temporaryKey, boolean keepsExistingKey) {
         this.target = target;
         this.key = key;
         node = target.nodes().nodeFor(key.name());
-        temporaryKey = temporaryName(key.name());
-        keepsExistingKey = !target.replaces() && target.has(key);
+        this.temporaryKey = temporaryKey;
+        this.keepsExistingKey = keepsExistingKey;
     }
 
     /**
@@ -91,6 +101,7 @@ final class LargeKeyImporter {
             return RedisImportTarget.refusalReason(e);
         }
         commands.clear();
+        claims.clear();
         // Field TTLs are added last, so that they do not split the batched HSET.
         items.forEach(this::addCommandForElement);
         items.forEach(this::addFieldExpiry);
@@ -119,8 +130,14 @@ final class LargeKeyImporter {
         for (List<Object> command : pipeline) {
             try {
                 Value reply = node.connection.receive();
-                hasLostPending |=
-                        command.getFirst().equals("XCLAIM") && reply.elements().isEmpty();
+                RdbValueElement.Pending claimed = claims.get(command);
+                if (claimed != null
+                        && reply.elements().isEmpty()
+                        && ++withoutEventsCount <= PagedKeyReader.PENDING_MAX) {
+                    withoutEvents
+                            .computeIfAbsent(claimed.id(), _ -> new ArrayList<>())
+                            .add(claimed);
+                }
             } catch (SynapClientException e) {
                 String refusal = RedisImportTarget.refusalReason(e);
                 skipReason = skipReason.isEmpty() ? refusal : skipReason;
@@ -158,9 +175,11 @@ final class LargeKeyImporter {
             case RdbValueElement.Reader part ->
                 addCommand("XGROUP", "CREATECONSUMER", temporaryKey, part.group(), part.name());
             // XCLAIM with FORCE and a minimum idle time of 0 creates the pending entry.
-            case RdbValueElement.Pending part ->
-                addCommand("XCLAIM", temporaryKey, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
-                        .addAll(List.of("TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));
+            case RdbValueElement.Pending part -> {
+                List<Object> claim = addCommand("XCLAIM", temporaryKey, part.group(), part.reader(), 0, part.id());
+                claim.addAll(List.of("FORCE", "JUSTID", "TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));
+                claims.put(claim, part);
+            }
             case RdbValueElement.Text _, RdbValueElement.Unsupported _ ->
                 throw new IllegalStateException("not a piece of a collection");
         }
@@ -191,6 +210,30 @@ final class LargeKeyImporter {
             node.connection.send(List.of("DUMP", key.name()));
             return RedisImportTarget.receiveAndCompare(node, digest) ? "" : RedisImportTarget.EXISTS;
         }
+        return withoutEvents.isEmpty() ? rename() : completeWithPendingOfDeletedEvents();
+    }
+
+    private String completeWithPendingOfDeletedEvents() {
+        if (withoutEventsCount > PagedKeyReader.PENDING_MAX) {
+            return "it has more than " + PagedKeyReader.PENDING_MAX + " pending entries of deleted events";
+        }
+        LargeKeyImporter copy =
+                new LargeKeyImporter(target, key, temporaryName(temporaryKey), /* keepsExistingKey= */ false);
+        StreamPlaceholderCopy placeholders = new StreamPlaceholderCopy(withoutEvents, copy, target.chunkBytes());
+        String skipReason;
+        try {
+            new PagedKeyReader(node.connection, temporaryKey, placeholders).read("stream");
+            skipReason = placeholders.finish(node.connection, copy.temporaryKey);
+        } catch (SynapClientException e) {
+            skipReason = RedisImportTarget.refusalReason(e);
+        }
+        skipReason = skipReason.isEmpty() ? copy.rename() : skipReason;
+        hasLostMemoryBytes = copy.hasLostMemoryBytes;
+        copy.discard();
+        return skipReason;
+    }
+
+    private String rename() {
         try {
             if (key.deadline() != 0) {
                 var _ = node.connection.call("PEXPIREAT", temporaryKey, key.deadline());
@@ -209,10 +252,6 @@ final class LargeKeyImporter {
         if (hasStarted) {
             var _ = node.connection.call("UNLINK", temporaryKey);
         }
-    }
-
-    boolean hasLostPending() {
-        return hasLostPending;
     }
 
     /** Whether the server has refused the room's {@code memory_bytes}. */

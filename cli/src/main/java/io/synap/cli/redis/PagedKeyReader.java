@@ -23,6 +23,8 @@ final class PagedKeyReader {
     /** The estimated heap cost of a pending entry. All pending entries of a consumer group are held in memory. */
     private static final int PENDING_BYTES = 512;
 
+    static final long PENDING_MAX = Runtime.getRuntime().maxMemory() / PENDING_BYTES;
+
     private final CliRespConnection synap;
     private final byte[] key;
     private final Consumer<RdbValueElement> sink;
@@ -150,10 +152,9 @@ final class PagedKeyReader {
     /** Emits a consumer group, and then each consumer (a {@code Reader} element) followed by its pending entries. */
     private void readConsumerGroup(Map<String, Value> info, String lastId) {
         byte[] group = bytes(field(info, "name"));
-        long pendingMax = Runtime.getRuntime().maxMemory() / PENDING_BYTES;
-        if (field(info, "pending").integer() > pendingMax) {
+        if (field(info, "pending").integer() > PENDING_MAX) {
             // The exporter throws on an Unsupported element, which aborts this key.
-            sink.accept(new RdbValueElement.Unsupported("a group has more than " + pendingMax + " pending entries"));
+            sink.accept(new RdbValueElement.Unsupported("a group has more than " + PENDING_MAX + " pending entries"));
         }
         Value entriesRead = field(info, "entries-read");
         Value delivered = field(info, "last-delivered-id");

@@ -176,9 +176,6 @@ final class RedisImporter {
             if (skipReason.isEmpty() && largeKey.hasLostMemoryBytes()) {
                 noteLostMemoryBytes(key);
             }
-            if (skipReason.isEmpty() && largeKey.hasLostPending()) {
-                checkpoint.skip("the key is imported, but not the pending entries of its removed events", key);
-            }
         }
     }
 

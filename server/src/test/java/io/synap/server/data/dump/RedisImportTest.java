@@ -134,7 +134,9 @@ final class RedisImportTest extends RedisMigrationFixture {
     void skippedKeysAndImportErrorsAreReported() throws IOException {
         RedisSampleData redis = startRedis("redis-server");
         redis.addLarge(LARGE_ITEMS);
-        redis.run("SET same 1", "SET other 1", "SETRANGE huge 300000 x", "XDEL long:stream 2-0");
+        redis.run("SET same 1", "SET other 1", "SETRANGE huge 300000 x");
+        // These events are pending, and stay so.
+        redis.run("XTRIM long:stream MINID 2-0", "XDEL long:stream 3-0");
         // Redis removes no expired key between two commands that it reads together.
         theirs.send("SET gone 1 PX 1\r\nSAVE\r\n");
         assertThat(theirs.reply() + theirs.reply()).isEqualTo("+OK\r\n+OK\r\n");
@@ -144,14 +146,13 @@ final class RedisImportTest extends RedisMigrationFixture {
         Eventually.holds(() -> theirs.call("EXISTS", "gone").equals(":0\r\n"));
 
         assertThat(run(file))
-                .contains("imported 6 expired 1 libraries 0 skipped 4")
+                .contains("imported 6 expired 1 libraries 0 skipped 3")
                 .containsPattern("2 (other|long:list) it exists with other content")
                 .contains("1 huge it has a part of more than 262144 bytes")
-                .contains("1 long:stream the key is imported, but not the pending entries of its removed events")
                 .endsWith("[1]");
         assertThat(ours.call("GET", "other") + ours.call("LLEN", "long:list")).isEqualTo("$1\r\n2\r\n:1\r\n");
 
-        redis.run("DEL huge", "XACK long:stream g 2-0", "ACL SETUSER ann on >p@ss:+ ~* +@read +select +ping");
+        redis.run("DEL huge", "ACL SETUSER ann on >p@ss:+ ~* +@read +select +ping");
         assertThat(run(url("ann:wrong@"))).contains("WRONGPASS Redis at").doesNotContain("wrong@");
         assertThat(run(url("ann:p%40ss:+@"), "--existing", "replace", "-o", "json"))
                 .contains("functions, if there are any, are not imported")
