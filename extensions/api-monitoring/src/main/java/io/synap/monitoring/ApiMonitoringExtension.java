@@ -36,6 +36,7 @@ public final class ApiMonitoringExtension implements Extension {
     public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         return Map.of(
                 "open-windows", Set.of(RESULTS_ON_DEMAND),
+                "backfill-windows", Set.of(RESULTS_ON_DEMAND),
                 "minute-windows", Set.of(RESULTS_ON_DEMAND),
                 "hour-windows", Set.of(RESULTS_ON_DEMAND),
                 "day-windows", Set.of(RESULTS_ON_DEMAND));

@@ -15,7 +15,6 @@ import io.synap.monitoring.replay.HttpCaptureStore;
 import io.synap.monitoring.replay.HttpReplayCounters;
 import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.monitoring.replay.RequestReplayCommands;
-import io.synap.monitoring.request.RequestBackfill;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordCommands;
 import io.synap.monitoring.request.RequestRecordEncoder;
@@ -47,9 +46,8 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         rollupWorker = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
         captureStore = new HttpCaptureStore(store, replaySettings, replayCounters);
-        RequestBackfill backfill = new RequestBackfill(settings.windows().grace());
         ingest = new RequestIngestCommands(
-                store, ingestCounters, logs.ingestCommands(), geoLocator, backfill, captureStore);
+                store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore);
         ingest.register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);

@@ -86,10 +86,7 @@ public final class RequestRecordDescriptors {
             .returns(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
-                    LogCommandFields.ERRORS,
-                    optional(integer(
-                            "not_in_metrics",
-                            "The number of stored records that are too old to count in the metrics; absent if 0.")))
+                    LogCommandFields.ERRORS)
             .route(CommandRoute.post(ExtensionDescriptorFactory.PROJECT_PATH + "/requests")
                     .withBody(CommandRoute.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(

@@ -1,6 +1,5 @@
 package io.synap.monitoring.ingest;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.synap.client.room.NewEvent;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.redaction.RedactionSettings;
@@ -8,7 +7,6 @@ import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.LogIngestBatch;
 import io.synap.monitoring.request.HttpCapture;
-import io.synap.monitoring.request.RequestBackfill;
 import io.synap.monitoring.request.RequestDeduplicationWindow;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordEncoder;
@@ -18,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one batch. They are stored atomically. Confined to one thread. */
@@ -38,21 +35,13 @@ final class RequestIngestBatch {
     private final List<NewEvent<byte[]>> events = new ArrayList<>();
     private final List<HttpCapture.Captured> captures = new ArrayList<>();
     private final List<LogIngestBatch.Reason> reasons = new ArrayList<>();
-    private final LongStream.Builder endTimes = LongStream.builder();
     private RequestRecordEncoder encoder = new RequestRecordEncoder();
     private long accepted;
     private long rejected;
     private long recordCount;
 
-    /**
-     * @param errors why the first records were rejected
-     * @param notInMetrics the accepted records that are a {@link RequestBackfill}
-     */
-    record Receipt(
-            long accepted,
-            long rejected,
-            List<LogIngestBatch.Reason> errors,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long notInMetrics) {}
+    /** @param errors why the first records were rejected */
+    record Receipt(long accepted, long rejected, List<LogIngestBatch.Reason> errors) {}
 
     RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings logRedaction) {
         this.heap = heap;
@@ -80,7 +69,6 @@ final class RequestIngestBatch {
 
     void add(HttpRequestRecord record, @Nullable HttpCapture capture) {
         encoder.add(redact(record));
-        endTimes.add(RequestBackfill.endMillis(record));
         accepted++;
         if (encoder.isFull()) {
             flushEncoder();
@@ -128,7 +116,6 @@ final class RequestIngestBatch {
             RequestIngestCounters counters,
             String project,
             String protocol,
-            RequestBackfill backfill,
             HttpCapture.Sink sink) {
         if (encoder.count() > 0) {
             flushEncoder();
@@ -139,9 +126,6 @@ final class RequestIngestBatch {
         if (outcome.isStored() && !captures.isEmpty()) {
             sink.accept(project, captures);
         }
-        long notInMetrics = endTimes.build()
-                .filter(endMillis -> backfill.includes(endMillis, outcome.receivedMillis()))
-                .count();
-        return new Receipt(accepted, rejected, reasons, notInMetrics);
+        return new Receipt(accepted, rejected, reasons);
     }
 }

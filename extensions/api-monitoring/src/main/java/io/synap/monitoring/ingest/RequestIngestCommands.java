@@ -15,7 +15,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
-import io.synap.monitoring.request.RequestBackfill;
 import io.synap.monitoring.request.RequestDeduplicationWindow;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordStore;
@@ -32,7 +31,6 @@ public final class RequestIngestCommands {
     private final LogProjectStore store;
     private final LogLineIngestCommands logIngest;
     private final GeoLocator geoLocator;
-    private final RequestBackfill backfill;
     private final RequestDeduplicationWindow deduplication;
     private final HttpCapture.Sink captureSink;
 
@@ -41,9 +39,7 @@ public final class RequestIngestCommands {
             RequestIngestCounters counters,
             LogLineIngestCommands logIngest,
             GeoLocator geoLocator,
-            RequestBackfill backfill,
             HttpCapture.Sink captureSink) {
-        this.backfill = backfill;
         this.deduplication = new RequestDeduplicationWindow(store);
         this.counters = counters;
         this.store = store;
@@ -90,10 +86,6 @@ public final class RequestIngestCommands {
                 : Plural.of(receipt.rejected(), "span was", "spans were") + " rejected; the first has index "
                         + receipt.errors().getFirst().index() + ": "
                         + receipt.errors().getFirst().message();
-        if (receipt.notInMetrics() > 0) {
-            message += (message.isEmpty() ? "" : "; ") + Plural.of(receipt.notInMetrics(), "span is", "spans are")
-                    + " stored, but too old to count in the metrics";
-        }
         return OtlpLogsProtocol.exportResponse(request, "rejectedSpans", receipt.rejected(), message);
     }
 
@@ -115,7 +107,6 @@ public final class RequestIngestCommands {
                     counters,
                     project,
                     protocol,
-                    backfill,
                     captureSink);
         }
     }

@@ -246,12 +246,9 @@ public final class RequestRollupWorker {
         } while (outcome.dueMillis() == 0
                 && (!outcome.hasBacklog() || rollupStore.readCheckpoint().offset() < endOffset));
         wake(project);
-        return new Processed(
-                1,
-                records,
-                sealed,
-                Stream.of(RollupResolution.values())
-                        .mapToLong(resolution -> rollupStore.applyRetention(resolution, settings))
-                        .sum());
+        long removed = Stream.of(RollupResolution.values())
+                .mapToLong(resolution -> rollupStore.applyRetention(resolution, settings))
+                .sum();
+        return new Processed(1, records, sealed, removed + rollupStore.backfills().applyRetention(settings));
     }
 }

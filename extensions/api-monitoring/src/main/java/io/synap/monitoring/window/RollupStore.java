@@ -55,10 +55,12 @@ final class RollupStore {
     private final LogProjectStore store;
     private final String project;
     private final CompactedTable openWindowRoom;
+    private final BackfillWindows backfills;
 
     RollupStore(LogProjectStore store, String project) {
         this.store = store;
         this.project = project;
+        this.backfills = new BackfillWindows(store, project);
         this.openWindowRoom =
                 new CompactedTable(store.client(), LogProjectRooms.metricWindowsRoomName("open", project));
     }
@@ -73,6 +75,10 @@ final class RollupStore {
         roomInfos.forEach(room -> roomsByProject.put(room.room().substring(prefix.length()), room));
         roomsByProject.keySet().retainAll(Set.copyOf(projects));
         return roomsByProject;
+    }
+
+    BackfillWindows backfills() {
+        return backfills;
     }
 
     private RoomHandle sealedWindowRoom(RollupResolution resolution) {
@@ -209,6 +215,10 @@ final class RollupStore {
      * window, or 0 if none was removed.
      */
     long retainedFromMillis(RollupResolution resolution) {
+        return Math.max(sealedRetainedFromMillis(resolution), backfills.retainedFromMillis(resolution));
+    }
+
+    private long sealedRetainedFromMillis(RollupResolution resolution) {
         return sealedWindowRoom(resolution)
                 .infoIfExists()
                 .filter(room -> room.length() < room.entriesAdded())
@@ -236,9 +246,10 @@ final class RollupStore {
         }
         // Skip windows sealed after the snapshot, which already contains them as open windows.
         long end = Math.min(toMillis, resolution.floor(snapshot.checkpoint().sealedMs()));
-        return Stream.concat(
+        Stream<RollupWindow> windows = Stream.concat(
                 open.descendingMap().values().stream(),
                 end <= fromMillis ? Stream.of() : readSealed(resolution, fromMillis, end));
+        return backfills.addTo(windows, resolution, fromMillis, toMillis);
     }
 
     private Stream<RollupWindow> readSealed(RollupResolution resolution, long fromMillis, long toMillis) {

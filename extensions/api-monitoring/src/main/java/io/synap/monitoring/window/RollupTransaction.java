@@ -249,14 +249,14 @@ final class RollupTransaction {
      */
     private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
         long earliest = Math.max(previousCheckpoint.closedMs(), receivedMillis - graceMillis);
-        RequestBackfill backfill = new RequestBackfill(settings.grace());
+        List<HttpRequestRecord> backfilled = new ArrayList<>();
         try {
             RequestRecordDecoder.forEachSummary(event, record -> {
                 long millis = record.timeMillis();
                 if (millis < earliest) {
                     millis = Math.min(RequestBackfill.endMillis(record), receivedMillis);
-                    if (backfill.includes(millis, receivedMillis)) {
-                        backfilledRecords++;
+                    if (RequestBackfill.includes(millis, receivedMillis, settings.grace())) {
+                        backfilled.add(record);
                         return;
                     }
                     lateRecords += millis < earliest ? 1 : 0;
@@ -269,6 +269,10 @@ final class RollupTransaction {
         } catch (IllegalArgumentException e) {
             LOG.warn("the request rollup skips the rest of a batch: {}", e.getMessage());
             lostBatches++;
+        }
+        if (!backfilled.isEmpty()) {
+            rollupStore.backfills().add(inputEpoch, event.offset(), backfilled, settings);
+            backfilledRecords += backfilled.size();
         }
     }
 

@@ -107,7 +107,7 @@ public record LogProjectRooms(SynapClient client, String project) {
      * Returns the name of the room that holds request metrics aggregated per time window. The room is created with its
      * first window.
      *
-     * @param level {@code open}, {@code minute}, {@code hour} or {@code day}
+     * @param level {@code open}, {@code backfill}, {@code minute}, {@code hour} or {@code day}
      */
     public static String metricWindowsRoomName(String level, String project) {
         return ReservedNames.PREFIX + level + "-windows:" + project;
@@ -142,7 +142,7 @@ public record LogProjectRooms(SynapClient client, String project) {
         List.of(input(), records(), state(), analyses(), analysisResults(), tickets(), classifications(), snapshots())
                 .forEach(RoomHandle::deleteIfExists);
         room(REQUESTS + project).deleteIfExists();
-        for (String level : List.of("open", "minute", "hour", "day")) {
+        for (String level : List.of("open", "backfill", "minute", "hour", "day")) {
             room(metricWindowsRoomName(level, project)).deleteIfExists();
         }
     }

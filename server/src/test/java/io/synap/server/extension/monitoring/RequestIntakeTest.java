@@ -300,7 +300,7 @@ class RequestIntakeTest {
         assertThat(export.apply(now)).isEmpty();
         assertThat(list("").path("data")).hasSize(1);
 
-        assertThat(export.apply(now - 7_200_000).toString()).contains("1 span is stored, but too old");
+        assertThat(export.apply(now - 7_200_000)).isEmpty();
         assertThat(list("").path("data")).hasSize(2);
     }
 

@@ -128,30 +128,54 @@ class RequestWindowsTest {
     }
 
     @Test
-    void backfillOfOldRequestsDoesNotCountInTheCurrentMetrics() {
-        traffic.at(3 * HOUR);
-        traffic.send(request(now() - 2 * HOUR, "/old", 500, 1), request(now(), "/new", 200, 1));
+    void backfillCountsInTheWindowsOfItsOwnTime() {
+        traffic.at(HOUR);
+        traffic.send(1, "/a", 200, 1);
+        traffic.at(5 * HOUR);
+        traffic.process();
 
-        assertThat(traffic.status()).isEqualTo("1 1 0 0");
+        for (int batch = 0; batch < 2; batch++) {
+            traffic.send(
+                    request(traffic.start + 2 * HOUR, "/a", 500, 1),
+                    request(traffic.start, "/a", 500, 1),
+                    request(traffic.start + HOUR, "/a", 500, 1));
+        }
+        traffic.send(1, "/a", 200, 1);
+
+        assertThat(traffic.status()).isEqualTo("2 6 0 0");
+        assertThat(counts("1m")).containsExactly("2", "3", "2", "1");
+        assertThat(counts("1h")).containsExactly("2", "3", "2", "1");
+        assertThat(counts("1d")).containsExactly("8");
     }
 
     @Test
-    void replyCountsTheRecordsThatAreTooOldForTheMetrics() {
-        traffic.at(3 * HOUR);
-        String record = "{\"method\":\"GET\",\"path\":\"/\",\"status\":200,\"duration_ms\":1,\"time_ms\":%d}\n";
-        String route = "/api/v1/projects/" + traffic.project.id + "/requests";
+    void backfillAboveOneCommitCountsOnceAlsoIfTheRollupReadsItAgain() {
+        traffic.at(DAY + 3 * HOUR);
+        traffic.recordStore.append(IntStream.range(0, 1440)
+                .mapToObj(minute -> request(traffic.start + minute * MINUTE, "/a", 200, 1))
+                .toList());
+        traffic.process();
+        assertThat(counts("1d")).containsExactly("1440");
 
-        JsonNode backfill = AlertFixture.SERVER
-                .post(route, record.formatted(now() - 71 * MINUTE) + record.formatted(now() - 69 * MINUTE))
-                .ok();
-        JsonNode current =
-                AlertFixture.SERVER.post(route, record.formatted(now())).ok();
+        // As after a crash before the rollup's own commit.
+        traffic.project.rooms.room(LogProjectRooms.metricWindowsRoomName("open", id)).deleteIfExists();
         traffic.process();
 
-        assertThat(backfill.path("accepted").asInt()).isEqualTo(2);
-        assertThat(backfill.path("not_in_metrics").asInt()).isOne();
-        assertThat(current.has("not_in_metrics")).isFalse();
-        assertThat(traffic.status()).isEqualTo("2 2 0 0");
+        assertThat(counts("1d")).containsExactly("1440");
+        assertThat(counts("1h")).hasSize(24).containsOnly("60");
+    }
+
+    @Test
+    void backfillFollowsTheRetentionOfEachResolution() {
+        traffic.at(3 * HOUR);
+        traffic.send(request(traffic.start, "/a", 200, 1));
+        assertThat(counts("1m")).containsExactly("1");
+
+        traffic.at(3 * DAY);
+        traffic.process();
+
+        assertThat(counts("1m")).isEmpty();
+        assertThat(counts("1h")).containsExactly("1");
     }
 
     @Test
