@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a JSON log export into entries. It accepts an array, a sequence of objects, or an envelope: an object that
- * wraps the entry array, such as {@code {"Records":[…]}}. Input arrives in chunks and is indexed by code unit (one byte
- * in UTF-8, two in UTF-16). Confined to one thread.
+ * wraps the entry array, such as {@code {"Records":[…]}}. The envelope's other fields become entries of their own.
+ * Input arrives in chunks and is indexed by code unit (one byte in UTF-8, two in UTF-16). Confined to one thread.
  */
 final class JsonExportSplitter extends ExportSplitter {
     /** The usual names of an envelope's entry array. Any other array qualifies if its first object has a timestamp. */
@@ -35,7 +35,7 @@ final class JsonExportSplitter extends ExportSplitter {
     /** The index at which the scan of a JSON value stopped, and the reason. */
     private record ScanResult(int end, StopReason ending) {}
 
-    /** The number of open brackets. Input is skipped while it differs from {@link #entryDepth}. */
+    /** The number of open brackets. */
     private int depth;
     /** The nesting depth of entries: 0 outside all arrays, or {@link #IN_ENVELOPE} while searching an envelope. */
     private int entryDepth;
@@ -79,8 +79,7 @@ final class JsonExportSplitter extends ExportSplitter {
         if (spansLines || (charAfterValue != EncodedText.END && next < lineEnd)) {
             return true;
         }
-        // If more objects follow, require the first to be a mere wrapper of its array. Otherwise this is JSON Lines,
-        // and unwrapping would drop the other fields.
+        // If more objects follow, require the first to be a mere wrapper of its array. Otherwise this is JSON Lines.
         return isEnvelope(firstChunk, from, value.end)
                 && (charAfterValue != '{' || wrapsArray(firstChunk.decode(from, value.end)));
     }
@@ -115,8 +114,8 @@ final class JsonExportSplitter extends ExportSplitter {
             if (isInsideEntry()) {
                 entry = readRestOfEntry(position);
                 isRest = entry != null;
-            } else if (inString || depth != entryDepth) {
-                skipUnitTrackingNesting();
+            } else if (entryDepth == IN_ENVELOPE) {
+                entry = readEnvelopeFields();
             } else {
                 entry = readToken();
             }
@@ -141,6 +140,67 @@ final class JsonExportSplitter extends ExportSplitter {
             skipUnitTrackingNesting();
         }
         return position == from ? null : text.decode(from, position);
+    }
+
+    /**
+     * Consumes an envelope's text up to its next entry array or its end, and returns the fields in it as an entry.
+     * Returns null if there are none, and does not advance if more input is needed. Longer text is returned in parts.
+     */
+    private @Nullable String readEnvelopeFields() {
+        int from = position;
+        int startDepth = depth;
+        boolean startsInString = inString;
+        while (entryDepth == IN_ENVELOPE
+                && !(position >= text.length && text.isLastChunk)
+                && (position - from < LogLineReader.LINE_BYTES_MAX / 2 || text.characterUnitsAt(position) == 0)) {
+            int previousPosition = position;
+            if (position < text.length) {
+                skipUnitTrackingNesting();
+            }
+            if (position == previousPosition) {
+                position = from;
+                depth = startDepth;
+                inString = startsInString;
+                return null;
+            }
+        }
+        String part = text.decode(from, position);
+        if (startsInString || entryDepth == IN_ENVELOPE || startDepth > ENVELOPE_DEPTH_MAX) {
+            return part.isBlank() ? null : part.strip().replace('\n', ' ').replace('\r', ' ');
+        }
+        String json = compact(part, Integer.MAX_VALUE);
+        return hasValue(json) ? toObject(json, startDepth) : null;
+    }
+
+    /** Whether a part of compact JSON has anything but keys and brackets. */
+    private static boolean hasValue(String json) {
+        for (int index = 0; index < json.length(); index++) {
+            if (json.charAt(index) == '"') {
+                index = CharScanner.quoteEnd(json, index + 1) + 1;
+                if (!json.startsWith(":", index)) {
+                    return true;
+                }
+            } else if ("{}[],".indexOf(json.charAt(index)) < 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Completes the part of an envelope that ends at the position to a JSON object, without the entry array. */
+    private String toObject(String json, int startDepth) {
+        boolean closesInnerObject = startDepth > 1 && json.startsWith("}");
+        int from = closesInnerObject ? 1 : 0;
+        from += json.startsWith(",", from) ? 1 : 0;
+        // The name of an inner object lies before the previous entry array.
+        String start = startDepth > 1 && !closesInnerObject ? "{\"wrapper\":{" : "{";
+        if (depth == 0) {
+            return start + json.substring(from);
+        }
+        int arrayName = Math.max(from, json.lastIndexOf('"', json.length() - "\":[".length() - 1));
+        int to = arrayName > from && json.charAt(arrayName - 1) == ',' ? arrayName - 1 : arrayName;
+        return start + (json.endsWith("\":[") ? json.substring(from, to) : json.substring(from))
+                + "}".repeat(depth - 1);
     }
 
     /** Consumes one token and returns it if it is an entry. Does not advance if more input is needed. */

@@ -13,6 +13,7 @@ import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
@@ -53,7 +54,7 @@ class LogFileReaderTest {
                 "<,>",
                 "{'Records':[<,>]}",
                 "{'Records':[<]}\n{'Records':[>]}",
-                "{'took':3,'tags':[{'a':'['}],'data':{'rows':[<,>]},'next':'x'}",
+                "{'data':{'rows':[<,>]}}",
                 "{'events':[<],'more':[>]}")) {
             String file = json(shape).replace("<", A).replace(">", B);
             files.addAll(List.of(file, file.replace("{", "{\n  ").replace("\":", "\": ")));
@@ -73,6 +74,34 @@ class LogFileReaderTest {
             }
             assertThat(read("\uFEFF" + file)).as(file).containsExactly(A, B);
         }
+    }
+
+    @Test
+    void otherFieldsOfAWrapperBecomeEntries() throws IOException {
+        Map<String, String> entriesByShape = Map.of(
+                "{'logGroup':'a b','logEvents':[<,>]}", "{'logGroup':'a b'} < >",
+                "{'took':3,'tags':[{'a':'['}],'data':{'rows':[<,>]},'next':'x'}",
+                        "{'took':3,'tags':[{'a':'['}],'data':{}} < > {'next':'x'}",
+                "{'hits':{'total':2,'hits':[<,>],'max':1},'ok':true}",
+                        "{'hits':{'total':2}} < > {'wrapper':{'max':1},'ok':true}",
+                "{'events':[<],'page':2,'more':[>]}", "< {'page':2} >");
+        for (Map.Entry<String, String> each : entriesByShape.entrySet()) {
+            String file = json(each.getKey()).replace("<", A).replace(">", B);
+            for (String layout : List.of(file, file.replace("{", "{\n  "))) {
+                assertThat(String.join(" ", read(layout)))
+                        .isEqualTo(json(each.getValue()).replace("<", A).replace(">", B));
+            }
+        }
+    }
+
+    @Test
+    void longFieldOfAWrapperIsKeptInParts() throws IOException {
+        String value = "ü".repeat(700_000);
+
+        List<String> lines = read("{\"Records\":[" + A + "],\"note\":\"" + value + "\",\"more\":[" + B + "]}");
+
+        assertThat(lines).startsWith(A).endsWith(B);
+        assertThat(String.join("", lines).contains(value)).isTrue();
     }
 
     @Test

@@ -408,7 +408,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void knownPatternIsNoFirstOccurrenceAfterARestartDuringARemine() {
+    void firstOccurrencesAreRecognizedAfterARestartDuringARemine() {
         IntStream.range(0, 20).forEach(_ -> send("app", List.of("disk controller reset")));
         send("app", List.of("cache is full"));
         finish(consumer(MEMORY));
@@ -417,10 +417,13 @@ class ProjectLogConsumerTest {
         assertThat(first.processNextPage()).isTrue();
         first.commit();
 
-        send("later", List.of("cache is full"));
+        send("later", List.of("cache is full", "the certificate has been revoked"));
         finish(consumer(MEMORY));
 
-        assertThat(firstOccurrences("later")).isEmpty();
+        assertThat(firstOccurrences("later")).containsExactly("the certificate has been revoked");
+        assertThat(rooms.state().scan().map(event -> event.type().orElseThrow()))
+                .doesNotContain(FormerPatternPages.EVENT_TYPE);
+        assertThat(rooms.checkpoint().patterns()).isEqualTo(3);
     }
 
     private List<String> firstOccurrences(String source) {

@@ -46,12 +46,6 @@ final class LogFileTailer implements LogSourceReader {
     /** The linger time that applies while the replacement file is still empty. */
     private static final long LINGER_MILLIS_MAX = 300_000;
 
-    /** The most positions remembered for files that newer files displaced from the tailed set. */
-    private static final int EVICTED_POSITIONS_MAX = 1_000;
-
-    /** The size limit of those positions, which are stored as one event. The position in a CSV file has its header. */
-    private static final int EVICTED_POSITIONS_BYTES_MAX = 512 << 10;
-
     private static final Logger LOG = LoggerFactory.getLogger(LogFileTailer.class);
     private static final int CHUNK_BYTES = 1 << 20;
     private static final long POLL_INTERVAL_MILLIS_MIN = 100;
@@ -102,6 +96,9 @@ final class LogFileTailer implements LogSourceReader {
     private final SequencedMap<String, FilePosition> evictedPositions = new LinkedHashMap<>();
 
     private boolean hasUnstoredEvictedPositions;
+
+    /** The number of those positions after the last check for files that are gone. */
+    private int existingEvictedFiles;
 
     /**
      * Rotated files last modified at or before this time are already handled or predate the source, so they are not
@@ -501,7 +498,7 @@ final class LogFileTailer implements LogSourceReader {
                 return true;
             }
             if (isFinal) {
-                boolean isEvicted = isEvicted(tailed);
+                boolean isEvicted = isInPlace(tailed.filePosition());
                 if (isEvicted && !tailed.cursor.equals(before)) {
                     // Only a committed position may be stored, so the next poll closes the file.
                     continue;
@@ -523,20 +520,25 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** A file that still has its name was displaced by newer files, not rotated, and can become active again. */
-    private boolean isEvicted(TailedFile tailed) throws IOException {
-        return finder.findByName(tailed.name)
-                .filter(info -> info.key().equals(tailed.file.key()))
+    private boolean isInPlace(FilePosition position) throws IOException {
+        return finder.findByName(position.name())
+                .filter(info -> info.key().equals(position.key()))
                 .isPresent();
     }
 
-    /** Stores the positions of displaced files if they have changed, without the oldest ones beyond the limits. */
-    private void storeEvictedPositions() {
+    /** Stores the positions of displaced files if they have changed, without those of files that are gone. */
+    private void storeEvictedPositions() throws IOException {
         if (!hasUnstoredEvictedPositions) {
             return;
         }
-        long bytes = SnakeCaseJson.write(evictedPositions.values()).length;
-        while (evictedPositions.size() > EVICTED_POSITIONS_MAX || bytes > EVICTED_POSITIONS_BYTES_MAX) {
-            bytes -= SnakeCaseJson.write(evictedPositions.pollFirstEntry().getValue()).length;
+        // Checking only when the number has doubled keeps the cost for each displaced file constant.
+        if (evictedPositions.size() > 2 * existingEvictedFiles) {
+            for (FilePosition position : List.copyOf(evictedPositions.values())) {
+                if (!isInPlace(position)) {
+                    evictedPositions.remove(position.name());
+                }
+            }
+            existingEvictedFiles = evictedPositions.size();
         }
         sink.storeDisplacedPositions(List.copyOf(evictedPositions.values()));
         hasUnstoredEvictedPositions = false;

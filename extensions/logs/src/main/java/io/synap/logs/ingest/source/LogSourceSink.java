@@ -58,18 +58,13 @@ interface LogSourceSink {
 
             @Override
             public List<LogFileTailer.FilePosition> displacedPositions() {
-                return metadata.find(DisplacedFilePositions.KIND, source.project(), source.id())
-                        .filter(stored -> stored.sourceCreatedMillis() == source.createdMillis())
-                        .map(DisplacedFilePositions::files)
-                        .orElse(List.of());
+                return DisplacedFilePositions.read(metadata, source);
             }
 
             @Override
             public void storeDisplacedPositions(List<LogFileTailer.FilePosition> positions) {
-                DisplacedFilePositions item = new DisplacedFilePositions(source.createdMillis(), positions);
                 metadata.addToProject(
-                        source.project(),
-                        () -> metadata.put(DisplacedFilePositions.KIND, source.project(), source.id(), item));
+                        source.project(), () -> DisplacedFilePositions.write(metadata, source, positions));
             }
         };
     }

@@ -116,7 +116,7 @@ public final class LogSourceSupervisor {
             // Tell the ingest worker to drop the source's position and counters, without waiting.
             var _ = store.rooms(project)
                     .sendControlMessageAndWait(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
-            metadata.remove(DisplacedFilePositions.KIND, project, id);
+            DisplacedFilePositions.write(metadata, source, List.of());
             metadata.remove(LogSourceDefinition.KIND, project, id);
         }
         return deleted;

@@ -56,7 +56,7 @@ public final class LogPatternRegistry {
 
     /**
      * A copy of the miner from the start of re-mining. Ids would not suffice to recognize a known pattern, because a
-     * relearned pattern gets its id from its first message. The copy is not stored, and goes before an eviction.
+     * relearned pattern gets its id from its first message. The copy goes before an eviction.
      */
     private @Nullable PatternMiner formerMiner;
 
@@ -245,18 +245,32 @@ public final class LogPatternRegistry {
      *
      * @param purgedSource the patterns of only this source are left out, so that the retry of a failed upload has their
      *     first occurrences; empty if none
+     * @return the copy, which {@link #restoreFormerPatterns} takes after a restart
      */
-    public void keepFormerPatterns(String purgedSource) {
-        PatternMiner copy = new PatternMiner(Long.MAX_VALUE, _ -> {});
+    public List<FormerPattern> keepFormerPatterns(String purgedSource) {
+        List<FormerPattern> former = new ArrayList<>();
         for (PatternRegistryEntry entry : trackedPatterns.all()) {
             if (entry.pattern != null
                     && (entry.isEdited()
                             || (entry.count() > 0 && !entry.statistics().isOnlyFrom(purgedSource)))) {
-                copy.restore(entry.id, entry.tokenizedTemplate(), entry.pattern.toStored())
-                        .setPinned(entry.isEdited());
+                former.add(new FormerPattern(
+                        entry.id, entry.tokenizedTemplate(), entry.pattern.toStored(), entry.isEdited()));
             }
         }
+        discardFormerPatterns();
+        restoreFormerPatterns(former);
+        return former;
+    }
+
+    /** Adds to the copy of the patterns from before re-mining. */
+    public void restoreFormerPatterns(List<FormerPattern> former) {
+        PatternMiner copy = formerMiner == null ? new PatternMiner(Long.MAX_VALUE, _ -> {}) : formerMiner;
+        former.forEach(each -> each.addTo(copy));
         formerMiner = copy;
+    }
+
+    public boolean hasFormerPatterns() {
+        return formerMiner != null;
     }
 
     /** Returns whether the entry matches none of the patterns from before re-mining; false if their copy is gone. */

@@ -115,8 +115,11 @@ final class MiningCheckpointStore {
     /** Stages the removal of a key for the next checkpoint, if the key is stored. */
     void remove(String key) {
         trackSize(key, 0);
+        if (!changes.isEmpty()) {
+            changes.removeIf(change -> change.key().equals(key));
+        }
         Long offset = offsets.remove(key);
-        if (offset != null) {
+        if (offset != null && offset >= 0) {
             obsoleteOffsets.add(offset);
         }
     }

@@ -8,6 +8,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
+import io.synap.logs.mining.pattern.FormerPattern;
 import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.mining.pattern.PurgedSource;
 import io.synap.logs.store.LogProjectRooms;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,8 @@ final class PatternReminer {
     /** Runs before the patterns of one batch change. It commits if they might not fit into the checkpoint. */
     private final Runnable beforeChange;
 
+    private final Consumer<List<FormerPattern>> formerPatternStore;
+
     /** Gets the id of an event that cannot be read, and the reason. */
     private final BiConsumer<String, String> unreadableListener;
 
@@ -61,10 +65,12 @@ final class PatternReminer {
             LogPatternRegistry patterns,
             MiningCheckpoint checkpoint,
             Runnable beforeChange,
+            Consumer<List<FormerPattern>> formerPatternStore,
             BiConsumer<String, String> unreadableListener) {
         this.records = records;
         this.patterns = patterns;
         this.beforeChange = beforeChange;
+        this.formerPatternStore = formerPatternStore;
         this.unreadableListener = unreadableListener;
         offset = checkpoint.remineOffset();
         endStreamId = checkpoint.remineEnd();
@@ -104,7 +110,7 @@ final class PatternReminer {
 
     private void start(String end, boolean resetsCounts, String purgedSource) {
         if (!isRunning()) {
-            patterns.keepFormerPatterns(purgedSource);
+            formerPatternStore.accept(patterns.keepFormerPatterns(purgedSource));
         }
         RoomInfo room = records.info();
         if (resetsCounts || isComplete(room)) {

@@ -13,6 +13,7 @@ import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.mining.pattern.FormerPattern;
 import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.parse.LogLineBatcher;
 import io.synap.logs.store.IngestProblem;
@@ -24,9 +25,11 @@ import io.synap.logs.store.MiningControlMessage;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -91,6 +94,7 @@ final class ProjectLogConsumer {
 
     private final Set<String> changedSources = new HashSet<>();
     private final LogDeduplicationWindow deduplication = new LogDeduplicationWindow();
+    private final FormerPatternPages formerPages = new FormerPatternPages();
     private final MiningCheckpointStore checkpointStore;
     private final IngestCounts total;
 
@@ -135,7 +139,8 @@ final class ProjectLogConsumer {
         inputEpoch = rooms.backlog().epoch();
         patterns = new LogPatternRegistry(bytesMax);
         parserBytesMax = bytesMax / 7;
-        checkpointStore = new MiningCheckpointStore(rooms, event -> restore(event, grantHeap));
+        List<FormerPattern> former = new ArrayList<>();
+        checkpointStore = new MiningCheckpointStore(rooms, event -> restore(event, grantHeap, former));
         MiningCheckpoint last = checkpointStore.loaded();
         total = new IngestCounts(last.lines(), last.entries(), last.bytes(), last.problems(), Map.of());
         refusals = new TreeMap<>(last.refusals());
@@ -143,11 +148,20 @@ final class ProjectLogConsumer {
         inputOffset = last.inputOffset();
         controlOffset = last.controlOffset();
         reminer = new PatternReminer(
-                rooms.records(), patterns, last, this::beforeReminingChange, this::reportUnreadableEvent);
+                rooms.records(),
+                patterns,
+                last,
+                this::beforeReminingChange,
+                this::storeFormerPatterns,
+                this::reportUnreadableEvent);
+        // Loading the other patterns must not discard these, and a crash can leave them without a running re-mining.
+        if (reminer.isRunning() && formerPages.count() > 0) {
+            patterns.restoreFormerPatterns(former);
+        }
         evictedPatterns = last.evictedPatterns();
     }
 
-    private void restore(RoomEvent<byte[]> event, LongUnaryOperator grantHeap) {
+    private void restore(RoomEvent<byte[]> event, LongUnaryOperator grantHeap, List<FormerPattern> former) {
         switch (event.type().orElse("")) {
             case LogProjectRooms.PATTERN -> {
                 patterns.restore(event.value());
@@ -160,6 +174,7 @@ final class ProjectLogConsumer {
                 putSourceAndTrimParsers(stored.source(), new LogSourceParseState(stored));
             }
             case LogDeduplicationWindow.EVENT_TYPE -> deduplication.restore(event.value());
+            case FormerPatternPages.EVENT_TYPE -> former.addAll(formerPages.restore(event));
             default -> {}
         }
     }
@@ -414,6 +429,13 @@ final class ProjectLogConsumer {
         }
     }
 
+    private void storeFormerPatterns(List<FormerPattern> former) {
+        formerPages.store(former, checkpointStore, () -> {
+            markDirty();
+            commit();
+        });
+    }
+
     private void beforeReminingChange() {
         markDirty();
         commitIfCheckpointWouldOverflow(LogLineBatcher.LINES_MAX);
@@ -440,6 +462,9 @@ final class ProjectLogConsumer {
         if (!hasChanges) {
             return;
         }
+        if (!patterns.hasFormerPatterns()) {
+            formerPages.removeAll(checkpointStore);
+        }
         LogPatternRegistry.Changes changes = patterns.takeChanges();
         changes.removed().forEach(checkpointStore::remove);
         changes.changed().forEach((id, data) -> checkpointStore.put(LogProjectRooms.PATTERN, id, data));
@@ -449,7 +474,7 @@ final class ProjectLogConsumer {
             checkpointStore.put(LogProjectRooms.SOURCE, SOURCE_KEY_PREFIX + id, SnakeCaseJson.write(source.progress()));
         }
         evictedPatterns += changes.evicted();
-        // The stored keys that are neither sources nor deduplication segments are patterns. Unchanged
+        // The stored keys that are no sources, deduplication segments or former patterns are patterns. Unchanged
         // sources are listed by offset; changed ones are written with this checkpoint and only counted.
         checkpointStore.write(new MiningCheckpoint(
                 ++checkpointNumber,
@@ -464,7 +489,7 @@ final class ProjectLogConsumer {
                 total.entries,
                 total.bytes,
                 total.problems,
-                checkpointStore.size() - sources.size() - deduplication.segmentCount(),
+                checkpointStore.size() - sources.size() - deduplication.segmentCount() - formerPages.count(),
                 evictedPatterns,
                 sources.keySet().stream()
                         .filter(id -> !changedSources.contains(id))

@@ -412,6 +412,35 @@ class LogFileTailerTest {
     }
 
     @Test
+    void everyDisplacedFileThatStillExistsIsRemembered() throws IOException {
+        name = "*.log";
+        append("old.log", "one\n");
+        follow();
+        int files = 13 * LogFileFinder.FILES_MAX;
+        for (int file = 0; file < files; file++) {
+            append(file + ".log", "other\n");
+            if (file % LogFileFinder.FILES_MAX == LogFileFinder.FILES_MAX - 1) {
+                follow();
+                nowMillis += LogFileTailer.LINGER_MILLIS;
+                follow();
+            }
+            if (file == 3 * LogFileFinder.FILES_MAX) {
+                Files.delete(folder.resolve("0.log"));
+            }
+        }
+
+        stop();
+        append("old.log", "two\n");
+        follow();
+
+        assertThat(project.texts).filteredOn(text -> !text.equals("other")).containsExactly("one", "two");
+        assertThat(project.displacedPositions())
+                .map(LogFileTailer.FilePosition::name)
+                .contains("1.log")
+                .doesNotContain("0.log");
+    }
+
+    @Test
     void openRejectsPathThroughSymlinkedDirectory() throws IOException {
         Path outside = Files.createDirectory(root.resolve("outside"));
         Files.writeString(outside.resolve("app.log"), "no\n");
