@@ -2,11 +2,13 @@ package io.synap.cli.command;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.synap.protocol.file.DurableRename;
+import io.synap.protocol.file.OwnerOnlyFiles;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -18,35 +20,24 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.UUID;
 
 /** Replaces a file only when its content is complete, so that a failed command leaves the previous one. Stateless. */
 public final class OutputFile {
     /** The permissions of a file that is created, before the umask. */
     public enum Access {
-        OWNER("rw-------"),
-        ALL("rw-rw-rw-");
+        OWNER,
+        ALL;
 
-        private final String permissions;
-
-        Access(String permissions) {
-            this.permissions = permissions;
-        }
-
-        private FileAttribute<?>[] attributes(Path file) {
-            return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                    ? new FileAttribute<?>[] {
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
-                    }
-                    : new FileAttribute<?>[0];
+        private FileChannel open(Path file, OpenOption... options) throws IOException {
+            return this == OWNER ? OwnerOnlyFiles.open(file, options) : FileChannel.open(file, options);
         }
     }
 
@@ -157,11 +148,11 @@ public final class OutputFile {
     private static <T> T writeViaTempFile(Path file, Access access, SeekableContent<T> content, Replacement replacement)
             throws IOException {
         Path folder = Objects.requireNonNull(file.getParent());
-        Path tempFile = Files.createTempFile(folder, ".synap-", ".part", access.attributes(file));
+        Path tempFile = folder.resolve(".synap-" + UUID.randomUUID() + ".part");
         tempFile.toFile().deleteOnExit();
         try {
             T result;
-            try (FileChannel channel = FileChannel.open(tempFile, READ, WRITE)) {
+            try (FileChannel channel = access.open(tempFile, CREATE_NEW, READ, WRITE)) {
                 result = content.writeTo(channel, folder);
                 channel.force(true);
             }
@@ -184,8 +175,7 @@ public final class OutputFile {
     }
 
     private static <T> T writeInPlace(Path file, Access access, Content<T> content) throws IOException {
-        try (OutputStream out = Channels.newOutputStream(
-                Files.newByteChannel(file, Set.of(CREATE, WRITE, TRUNCATE_EXISTING), access.attributes(file)))) {
+        try (OutputStream out = Channels.newOutputStream(access.open(file, CREATE, WRITE, TRUNCATE_EXISTING))) {
             return content.writeTo(out);
         }
     }

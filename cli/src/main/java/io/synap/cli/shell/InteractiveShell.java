@@ -3,11 +3,10 @@ package io.synap.cli.shell;
 import io.synap.cli.command.CliClientCache;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
+import io.synap.protocol.file.OwnerOnlyFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
@@ -95,16 +94,10 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
 
     /** Makes the history file accessible only to its owner, because commands can contain secrets. */
     private static void restrictToOwner(Path file) {
-        var owner = PosixFilePermissions.fromString("rw-------");
         try {
-            if (Files.notExists(file)) {
-                Files.createFile(file, PosixFilePermissions.asFileAttribute(owner));
-            }
-            Files.setPosixFilePermissions(file, owner);
+            OwnerOnlyFiles.restrict(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (UnsupportedOperationException _) {
-            // This file system has no POSIX permissions.
         }
     }
 }

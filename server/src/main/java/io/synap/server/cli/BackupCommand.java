@@ -5,6 +5,7 @@ import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
+import io.synap.client.wire.BadFrameException;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.FilePaths;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -43,33 +45,29 @@ import picocli.CommandLine.Spec;
 /**
  * Copies a data directory to a folder and verifies the copy. A running server first writes the backup inside its own
  * data folder, and this command copies it from there, so that a network client can never make the server write
- * elsewhere. With {@code --cluster}, or if that backup has only one of several shard groups, it downloads the data of
- * all groups instead.
+ * elsewhere. With {@code --cluster}, or if the cluster has several shard groups, it downloads the data of all groups
+ * instead.
  */
 @Command(
         name = "backup",
         description = "Copy the data to a folder, from a running server or a stopped one, and verify the copy.",
         mixinStandardHelpOptions = true)
 final class BackupCommand implements Callable<Integer> {
-    /** A backup that a running server has written into its data folder. */
-    private record ServerBackup(Path folder, boolean isPartOfCluster) {}
-
     /** The server has answered with an error, before it has sent any data. */
     private static final class RefusedException extends IOException {
-        private final String body;
+        private final String code;
 
-        RefusedException(ServerAddress address, String body) {
-            super("the server at " + address + " refused: " + body);
-            this.body = body;
+        RefusedException(String message, String code) {
+            super(message);
+            this.code = code;
         }
 
-        boolean is(ErrorCode code) {
-            return body.contains('"' + code.name() + '"');
+        boolean is(ErrorCode expected) {
+            return code.equals(expected.name());
         }
     }
 
     private static final int UNAUTHORIZED = 401;
-    private static final int FORBIDDEN = 403;
     private static final Duration DOWNLOAD_IDLE_TIMEOUT = Duration.ofMinutes(2);
     private static final String SERVER_OPTION_HINT = "; name the server of this folder with --server HOST:PORT";
     private static final List<String> REQUEST_OPTIONS = List.of("--cluster", "--key-file", "--cacert");
@@ -125,20 +123,19 @@ final class BackupCommand implements Callable<Integer> {
         boolean isFolderIntended =
                 options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
         if (explicitServer.isEmpty() && isFolderIntended && !isInUse) {
-            return backUpFolder(folder);
+            return backUpFolder(folder, /* needsAllGroups= */ false);
         }
         ServerAddress address;
-        Optional<ServerBackup> backup;
+        OptionalInt exitCode;
         try {
             address = explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
-            backup = requestBackup(address, tlsFiles(config).context(), "backup-" + System.currentTimeMillis());
+            exitCode = backUpServer(config, address, isFolderIntended ? Optional.of(folder) : Optional.empty());
         } catch (IllegalArgumentException e) {
             return FatalErrorReporter.print(
                     spec.commandLine().getErr(), "synap: " + e.getMessage(), ServerExitCodes.USAGE);
         }
-        if (backup.isPresent()) {
-            return takeServerBackup(
-                    backup.get(), config, address, isFolderIntended ? Optional.of(folder) : Optional.empty());
+        if (exitCode.isPresent()) {
+            return exitCode.getAsInt();
         }
         if (isInUse) {
             throw new IOException(folder + " is in use, but no server answers at " + address + SERVER_OPTION_HINT);
@@ -148,7 +145,7 @@ final class BackupCommand implements Callable<Integer> {
                     + (server.isPresent() ? "" : ", and there is no folder " + folder)
                     + "; name the server with --server, or the data of a stopped one with --data");
         }
-        return backUpFolder(folder);
+        return backUpFolder(folder, /* needsAllGroups= */ false);
     }
 
     private int backUpCluster(SynapConfig config, Optional<String> explicitServer)
@@ -167,9 +164,9 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private int downloadCluster(SynapConfig config, ServerAddress address) throws IOException, InterruptedException {
-        Optional<List<BackupReport>> parts = post(
+        Optional<List<BackupReport>> parts = send(
                 address,
-                HttpRequest.newBuilder(address.http("/api/v1/cluster/backup")).timeout(DOWNLOAD_IDLE_TIMEOUT),
+                post(address, "/api/v1/cluster/backup").timeout(DOWNLOAD_IDLE_TIMEOUT),
                 tlsFiles(config).context(),
                 (_, body) -> new ClusterBackupReceiver(target)
                         .receive(new BackupDownloadStream(body, DOWNLOAD_IDLE_TIMEOUT)));
@@ -205,7 +202,7 @@ final class BackupCommand implements Callable<Integer> {
         return config.persistence().dir().normalize().equals(Path.of("data"));
     }
 
-    private int backUpFolder(Path folder) throws IOException {
+    private int backUpFolder(Path folder, boolean needsAllGroups) throws IOException {
         DataDirectoryChecks.refuseUnrelatedFolder(folder);
         BackupReport report = BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly);
         String scope = ShardGroupScope.of(report.target(), report.content());
@@ -215,7 +212,8 @@ final class BackupCommand implements Callable<Integer> {
         }
         // The scope of this report can only say that unapplied writes are missing.
         boolean hasAllWrites = report.scope().isEmpty() || appliedOnly;
-        return report.isComplete() && hasAllWrites ? ServerExitCodes.OK : ServerExitCodes.FAILED;
+        boolean lacksGroups = needsAllGroups && !scope.isEmpty();
+        return report.isComplete() && hasAllWrites && !lacksGroups ? ServerExitCodes.OK : ServerExitCodes.FAILED;
     }
 
     static void print(BackupReport report) {
@@ -262,32 +260,47 @@ final class BackupCommand implements Callable<Integer> {
                 .map(FilePaths::of);
     }
 
-    /**
-     * Requests a backup from a running server and returns it, or empty if the connection is refused.
-     */
-    private Optional<ServerBackup> requestBackup(ServerAddress address, SSLContext tls, String name)
+    /** Requests a backup from a running server and returns its folder, or empty if the connection is refused. */
+    private Optional<Path> requestBackup(ServerAddress address, SSLContext tls)
             throws IOException, InterruptedException {
-        return post(address, HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name)), tls, (_, body) -> {
-            // The message starts with the backup's path, which ends with the backup's name.
+        String name = "backup-" + System.currentTimeMillis();
+        return send(address, post(address, "/api/v1/backups?name=" + name), tls, (_, body) -> {
+            // The reply has only a message. It starts with the backup's path, which ends with the backup's name.
             String message =
                     JsonValueParser.parse(readText(body)).get("message").text();
             message.lines()
                     .filter(line -> line.startsWith(BackupReport.WARNING))
                     .forEach(System.err::println);
-            int pathEnd = message.indexOf(name) + name.length();
-            return new ServerBackup(
-                    Path.of(message.substring(0, pathEnd)),
-                    ShardGroupScope.isPartOfCluster(message.substring(pathEnd)));
+            return Path.of(message.substring(0, message.indexOf(name) + name.length()));
         });
     }
 
+    /** Whether the server's cluster has several shard groups, or cannot tell; false if the connection is refused. */
+    private boolean mayHaveOtherGroups(ServerAddress address, SSLContext tls) throws IOException, InterruptedException {
+        try {
+            return send(
+                            address,
+                            HttpRequest.newBuilder(address.http("/api/v1/cluster/groups")),
+                            tls,
+                            (_, body) -> JsonValueParser.parse(readText(body)).get("groups"))
+                    .filter(groups -> groups.elements().size() > 1)
+                    .isPresent();
+        } catch (RefusedException e) {
+            return !e.is(ErrorCode.NOT_SUPPORTED);
+        }
+    }
+
+    private static HttpRequest.Builder post(ServerAddress address, String path) {
+        return HttpRequest.newBuilder(address.http(path)).POST(HttpRequest.BodyPublishers.noBody());
+    }
+
     /** Sends a request, and passes a successful response to the reader. Returns empty if the connection is refused. */
-    private <T> Optional<T> post(
+    private <T> Optional<T> send(
             ServerAddress address, HttpRequest.Builder request, SSLContext tls, CliHttpClient.BodyReader<T> reader)
             throws IOException, InterruptedException {
         HttpRequest.Builder authorized = keyFile.map(CliCredentials::ofKeyFile)
                 .orElseGet(() -> CliCredentials.of(System.getenv()))
-                .addTo(request.POST(HttpRequest.BodyPublishers.noBody()));
+                .addTo(request);
         try {
             return Optional.of(CliHttpClient.exchange(authorized, tls, (status, body) -> {
                 try {
@@ -323,65 +336,84 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private static IOException refusal(ServerAddress address, int status, String body) {
-        if (status == UNAUTHORIZED || (status == FORBIDDEN && body.contains("NO_PERMISSION"))) {
+        String code = errorCodeOf(body);
+        if (status == UNAUTHORIZED || code.equals(ErrorCode.NO_PERMISSION.name())) {
             return new IOException("the server at " + address
                     + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY,"
                     + " or pass --key-file");
         }
-        return new RefusedException(address, body);
+        return new RefusedException("the server at " + address + " refused: " + body, code);
+    }
+
+    /** Returns an empty string if the body is not an error of Synap, such as the page of a proxy. */
+    private static String errorCodeOf(String body) {
+        try {
+            return JsonValueParser.parse(body).get("code").textIfAny().orElse("");
+        } catch (IllegalArgumentException | BadFrameException _) {
+            return "";
+        }
     }
 
     /**
-     * Copies the backup that the server has written to the target, and then deletes the server's copy. If it has only a
-     * part of a sharded cluster, the whole cluster is downloaded instead.
+     * Backs up a running server, and returns the exit code; empty if no server answers.
      *
      * @param expectedDataFolder the data folder that the server must be using, if known
      */
-    private int takeServerBackup(
-            ServerBackup written, SynapConfig config, ServerAddress address, Optional<Path> expectedDataFolder)
+    private OptionalInt backUpServer(SynapConfig config, ServerAddress address, Optional<Path> expectedDataFolder)
             throws IOException, InterruptedException {
-        Path backup = written.folder();
+        SSLContext tls = tlsFiles(config).context();
+        boolean downloads = !appliedOnly && mayHaveOtherGroups(address, tls);
+        Optional<Path> local = Optional.empty();
+        try {
+            // Only the path of its backup shows which data folder a server uses.
+            if (!downloads || expectedDataFolder.isPresent()) {
+                local = requestBackup(address, tls);
+                if (local.isEmpty()) {
+                    return OptionalInt.empty();
+                }
+                checkServerBackup(local.get(), address, expectedDataFolder);
+                if (!downloads) {
+                    return OptionalInt.of(backUpFolder(local.get(), /* needsAllGroups= */ false));
+                }
+            }
+            try {
+                return OptionalInt.of(downloadCluster(config, address));
+            } catch (RefusedException e) {
+                // A replica or a standalone copy of one group has no other data. During an outage of another group, the
+                // backup of one group is better than none, but the command fails.
+                boolean isOutage = !e.is(ErrorCode.NOT_SUPPORTED);
+                if (isOutage) {
+                    spec.commandLine().getErr().println("synap: only this member is backed up; " + e.getMessage());
+                }
+                local = local.isPresent() ? local : requestBackup(address, tls);
+                Path part = local.orElseThrow(() -> e);
+                checkServerBackup(part, address, expectedDataFolder);
+                return OptionalInt.of(backUpFolder(part, /* needsAllGroups= */ isOutage));
+            }
+        } finally {
+            if (local.isPresent() && Files.isReadable(local.get())) {
+                deleteFolderAndEmptyParent(local.get());
+            }
+        }
+    }
+
+    private static void checkServerBackup(Path backup, ServerAddress address, Optional<Path> expectedDataFolder)
+            throws IOException {
         if (!Files.isReadable(backup)) {
             throw new IOException("the server at " + address + " has made the backup in " + backup
                     + ", which cannot be read here; copy it on that machine");
         }
-        try {
-            // The server writes its backups two levels below its data folder.
-            Path serverDataFolder = backup.resolve("../..").normalize();
-            if (expectedDataFolder.isPresent()
-                    && !(Files.exists(expectedDataFolder.get())
-                            && Files.isSameFile(serverDataFolder, expectedDataFolder.get()))) {
-                throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
-                        + expectedDataFolder.get() + SERVER_OPTION_HINT);
-            }
-            return written.isPartOfCluster() && !appliedOnly
-                    ? downloadClusterOrKeepPart(config, address, backup)
-                    : backUpFolder(backup);
-        } finally {
-            deleteFolderAndEmptyParent(backup);
-        }
-    }
-
-    /** During an outage of another group, the backup of one group is better than none, but the command fails. */
-    private int downloadClusterOrKeepPart(SynapConfig config, ServerAddress address, Path part)
-            throws IOException, InterruptedException {
-        try {
-            return downloadCluster(config, address);
-        } catch (RefusedException e) {
-            int exitCode = backUpFolder(part);
-            // A replica or a standalone copy of one group has no other data.
-            if (e.is(ErrorCode.NOT_SUPPORTED)) {
-                return exitCode;
-            }
-            spec.commandLine().getErr().println("synap: the other shard groups are missing; " + e.getMessage());
-            return ServerExitCodes.FAILED;
+        // The server writes its backups two levels below its data folder.
+        Path serverDataFolder = backup.resolve("../..").normalize();
+        if (expectedDataFolder.isPresent()
+                && !(Files.exists(expectedDataFolder.get())
+                        && Files.isSameFile(serverDataFolder, expectedDataFolder.get()))) {
+            throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
+                    + expectedDataFolder.get() + SERVER_OPTION_HINT);
         }
     }
 
     private static void deleteFolderAndEmptyParent(Path folder) throws IOException {
-        if (!Files.exists(folder)) {
-            return;
-        }
         try (var files = Files.walk(folder)) {
             for (Path file : files.toList().reversed()) {
                 Files.delete(file);

@@ -18,20 +18,16 @@ import org.slf4j.LoggerFactory;
 public final class ShardGroupScope {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupScope.class);
 
-    private static final String PREFIX = "only shard group ";
 
     private ShardGroupScope() {}
-
-    /** Whether the {@linkplain BackupReport#describe description} of a backup says that it has only one of several groups. */
-    public static boolean isPartOfCluster(String description) {
-        return description.contains("; " + PREFIX);
-    }
 
     /** Names the group of a backup or of a stopped server's directory; empty if its cluster has no other group. */
     public static String of(Path directory, RepairPlan content) throws IOException {
         ClusterTopology topology = ClusterTopology.of(
                 SystemRecordReader.read(new DiskFileStore(), directory, content, ClusterTopology.RECORD));
-        return topology.others().isEmpty() ? "" : PREFIX + topology.self() + ", without " + topology.describeOthers();
+        return topology.others().isEmpty()
+                ? ""
+                : "only shard group " + topology.self() + ", without " + topology.describeOthers();
     }
 
     /** Returns the report, annotated with the shard group of its backup or restored directory. */

@@ -1,6 +1,7 @@
 package io.synap.server.control.account;
 
 import io.synap.protocol.file.DurableRename;
+import io.synap.protocol.file.OwnerOnlyFiles;
 import io.synap.protocol.text.TextEncoding;
 import java.io.CharConversionException;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
 import org.slf4j.Logger;
@@ -80,9 +80,8 @@ public final class SecretFile {
     static void write(Path file, String secret) throws IOException {
         Path unfinished = file.resolveSibling(file.getFileName() + ".writing");
         Files.deleteIfExists(unfinished);
-        Files.createFile(
-                unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+        try (FileChannel channel =
+                OwnerOnlyFiles.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             channel.write(StandardCharsets.UTF_8.encode(secret + "\n"));
             channel.force(true);
         }
