@@ -244,6 +244,7 @@ public final class SynapServer {
         }
         try {
             server.startComponents(rules, followsFullSync);
+            server.deadLetterLimits.start();
             return server;
         } catch (Throwable e) {
             server.close();
@@ -341,7 +342,6 @@ public final class SynapServer {
         }
         // Replication starts after the client ports are open, because it announces them to replicas.
         replicationService.start();
-        deadLetterLimits.start();
         if (followsFullSync) {
             ClusterWiring.catchUpAfterLoad(config, platform, storage, replicationService);
         }
