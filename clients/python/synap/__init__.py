@@ -1,16 +1,20 @@
 """The client of the Synap data server. Start with `Synap`, or with `AsyncSynap` for asyncio."""
 
+from ._steps import Pending
 from ._values import Json
 from .aio._link import State
 from .aio.client import AsyncSynap
 from .aio.jobs import AsyncJob
 from .aio.subscription import AsyncSubscription
+from .aio.transaction import AsyncTransaction
 from .aio.worker import AsyncWorker
 from .client import Synap
 from .codec import Codec
 from .dead_letters import DeadEvent, DeadLetter, RedriveState
 from .errors import (
     DecodeError,
+    FailedCondition,
+    FailedStep,
     IndeterminateError,
     InvalidRequestError,
     JobFailedError,
@@ -20,6 +24,7 @@ from .errors import (
     RejectedError,
     ServerFaultError,
     SynapError,
+    TransactionAbortedError,
     UnavailableError,
 )
 from .events import Event, GroupDelivery, NewEvent
@@ -33,12 +38,14 @@ from .rooms import EventPage, PublishedEvent
 from .sorted_sets import Scored
 from .subscription import Gap, Subscription
 from .topics import PublishedToTopic
+from .transaction import Transaction
 from .worker import Worker
 
 __all__ = [
     "AsyncJob",
     "AsyncSubscription",
     "AsyncSynap",
+    "AsyncTransaction",
     "AsyncWorker",
     "Codec",
     "DeadEvent",
@@ -47,6 +54,8 @@ __all__ = [
     "Delivery",
     "Event",
     "EventPage",
+    "FailedCondition",
+    "FailedStep",
     "Gap",
     "GroupDelivery",
     "IndeterminateError",
@@ -66,6 +75,7 @@ __all__ = [
     "Member",
     "Message",
     "NewEvent",
+    "Pending",
     "PermanentFailure",
     "Postpone",
     "Published",
@@ -82,6 +92,8 @@ __all__ = [
     "Synap",
     "SynapError",
     "Taken",
+    "Transaction",
+    "TransactionAbortedError",
     "UnavailableError",
     "Versioned",
     "Worker",

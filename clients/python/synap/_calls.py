@@ -158,6 +158,8 @@ class Calls:
         self._waits: set[Call] = set()
         """The long polls on the connection."""
         self.open: dict[int, Call] = {}
+        self.commit_listeners: set[Callable[[list[Fields]], None]] = set()
+        """They get the steps of each committed transaction before any later reply is read, and must not block."""
 
     def add(self, call: Call) -> None:
         call.id = self._last_id = self._last_id + 1
@@ -235,6 +237,9 @@ class Calls:
         if answer["success"]:
             call.result, call.reply = answer["payload"], text
             self._remove(call)
+            if call.name == "transaction.run" and call.result["success"]:
+                for listener in self.commit_listeners:
+                    listener(call.payload["commands"])
             if call.done:
                 self._restore(call)
             else:

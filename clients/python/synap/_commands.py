@@ -129,3 +129,11 @@ def _batches(items: list[Json], bytes_max: int) -> Iterator[list[Json]]:
         size += item_size
     if batch:
         yield batch
+
+
+def settled_receipts(steps: list[Fields], family: str, source: Fields) -> set[str]:
+    """Returns the receipts of one queue or shared group that the steps of a transaction ack, nack or reject."""
+    settling = _names(**{family: "ack nack reject"})
+    payloads = [each["payload"] for each in steps if each["command"] in settling]
+    own = [each for each in payloads if source.items() <= each.items()]
+    return {receipt for each in own for receipt in each.get("receipts") or [each.get("receipt")]}

@@ -3,20 +3,56 @@
 
 import math
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
 from ._caller import Caller
 from ._calls import log
 from ._options import pause
-from ._runtime import Flag, Handler, Task, call_handler
-from ._values import Duration, Fields, millis, seconds
-from .aio._ordered_worker import _BEAT_SECONDS, _HANDLER_BACKOFF, _Partition
-from .errors import PermanentFailure, RejectedError, SynapError
+from ._runtime import Condition, Flag, Handler, Task, call_handler
+from ._values import Duration, Fields, T, millis, seconds
+from .aio._ordered_worker import _BEAT_SECONDS, _HANDLER_BACKOFF, _makes_offset_unknown, _Partition
+from .errors import (
+    PermanentFailure,
+    RejectedError,
+    SynapError,
+)
 from .events import Event
 from .rooms import read_event
 from .subscription import Subscription
 from .worker import HUNG_HANDLERS_MAX, Worker
+
+
+class OffsetCommit:
+    """Commits the offset after an event in the transaction of its handler."""
+
+    def __init__(self, group: str, partition: _Partition, event: Event, changed: Condition) -> None:
+        self._group, self._partition, self._offset, self._changed = group, partition, event.offset + 1, changed
+
+    def run(self, send: Callable[[list[Fields]], T]) -> T:
+        """Sends the transaction with two more steps: the offset is still the known one, and its commit."""
+        partition = self._partition
+        with self._changed:
+            self._changed.wait_for(lambda: not partition.is_committing)
+            if partition.is_abandoned or (partition.committed or 0) >= self._offset:
+                raise RejectedError("STALE_GENERATION", "the event is committed, or another handler has it")
+            partition.is_committing = True
+        place = {"group_id": self._group, "partition_id": partition.id}
+        guard = {"command": "transaction.require", "payload": {**place, "committed_offset": partition.committed}}
+        try:
+            result = send([guard, {"command": "group.commit", "payload": {**place, "offset": self._offset}}])
+            partition.committed = partition.next = self._offset
+            return result
+        except BaseException as error:
+            if _makes_offset_unknown(error):
+                partition.next, partition.is_abandoned = partition.committed, True
+                partition.error = RejectedError("STALE_GENERATION", f"the offset of partition {partition.id} is stale")
+            raise
+        finally:
+            with self._changed:
+                partition.is_committing = False
+                self._changed.notify_all()
 
 
 class OrderedWorker(Worker):
@@ -43,7 +79,13 @@ class OrderedWorker(Worker):
         self._partitions: list[_Partition] = []
         self._attempt_max = seconds(attempt_max)
         self._hung: list[Task] = []
+        self._changed = Condition()
         self._start(self._work)
+
+    def _offset_commit(self, event: Event) -> OffsetCommit | None:
+        """Returns None unless a handler of this worker has the event."""
+        partition = next((each for each in self._partitions if each.event is event), None)
+        return OffsetCommit(self._name, partition, event, self._changed) if partition else None
 
     def _work(self) -> None:
         failures = 0
@@ -156,23 +198,31 @@ class OrderedWorker(Worker):
         while self._place:
             self._beat()
             owned = self._place["partitions"] + self._place["revoked"]
-            moved = [(each, each.next) for each in self._partitions if each.next != each.committed and each.id in owned]
-            if not moved:
-                return
-            # An offset that this worker has not committed was reset by an operator, and must stay.
-            stored = self._offsets()
-            moved = [(each, offset) for each, offset in moved if stored[each.id] == each.committed]
-            offsets = [{"partition_id": each.id, "offset": offset} for each, offset in moved]
+            with self._changed:
+                idle = [each for each in self._partitions if each.id in owned and not each.is_committing]
+                moved = [each for each in idle if each.next != each.committed]
+                for each in moved:
+                    each.is_committing = True
             try:
-                if offsets:
-                    self._call("group.commit", **self._member, generation=self._place["generation"], offsets=offsets)
+                self._commit_offsets(moved)
+                return
             except RejectedError as error:
                 if error.code != "STALE_GENERATION":
                     raise
-            else:
-                for each, offset in moved:
-                    each.committed = offset
-                return
+            finally:
+                with self._changed:
+                    for each in moved:
+                        each.is_committing = False
+                    self._changed.notify_all()
+
+    def _commit_offsets(self, partitions: list[_Partition]) -> None:
+        # An offset that this worker has not committed was reset by an operator, and must stay.
+        stored = self._offsets() if partitions else {}
+        if moved := [(each, each.next) for each in partitions if stored[each.id] == each.committed]:
+            offsets = [{"partition_id": each.id, "offset": offset} for each, offset in moved]
+            self._call("group.commit", **self._member, generation=self._place["generation"], offsets=offsets)
+            for each, offset in moved:
+                each.committed = offset
 
     def _read(self, partition: _Partition, events: Subscription[object], over: Flag) -> None:
         try:
@@ -195,14 +245,19 @@ class OrderedWorker(Worker):
                 over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
+            partition.event = event
             _, failure = call_handler(self._handler, event)
-            partition.attempt_ends = math.inf
+            partition.event, partition.attempt_ends = None, math.inf
+            if partition.error:
+                return False
             if failure is None:
                 return True
             if isinstance(failure, PermanentFailure):
                 log.error("the worker of %s skips the event %s", self._name, event.id, exc_info=failure)
                 return True
             log.error("the handler of %s has failed on the event %s", self._name, event.id, exc_info=failure)
+            if partition.committed == event.offset + 1:  # It has failed after its transaction.
+                return True
             over.wait(pause(failures, _HANDLER_BACKOFF))
             failures += 1
         return False

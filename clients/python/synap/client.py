@@ -32,6 +32,7 @@ from .sets import Sets
 from .sorted_sets import SortedSets
 from .subscription import Subscription
 from .topics import Topics
+from .transaction import Transaction
 
 
 class Synap:
@@ -96,6 +97,10 @@ class Synap:
             warn("durable ignores timeout without replicas")
         named = {"durability": "fsync" if disk else None, "replicas": replicas, "replicas_timeout_ms": millis(timeout)}
         return copy.copy(self)._use(replace(self._call, envelope=arguments(named)))
+
+    def transaction(self) -> Transaction:
+        """Starts to collect the steps of a transaction, which the server executes all or not at all."""
+        return Transaction(self._call)
 
     def command(self, name: str, /, **args: object) -> Json:
         """Executes any command of the server. `from_` stands for `from`; an argument that is None is left out."""

@@ -1,6 +1,7 @@
 """The errors of calls. The class of an error says whether the request was executed."""
 
 import math
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ._values import Duration, seconds
@@ -9,11 +10,44 @@ if TYPE_CHECKING:
     from .jobs import JobRun
 
 
+@dataclass(frozen=True)
+class FailedStep:
+    """The step that has failed a transaction. Indexes count from 0, and conditions are steps too."""
+
+    index: int
+    command: str
+    item: int | None
+    """The element of its batch, if the server knows it."""
+
+
+@dataclass(frozen=True)
+class FailedCondition:
+    """The condition or watch that has aborted a transaction. Fields that its type lacks are None."""
+
+    type: str
+    """`absent`, `equals`, `at_least`, `at_most`, `committed_offset`, `watch`, `watch_rooms` or `watch_receipts`."""
+    step: int | None = None
+    key: str | None = None
+    field: str | None = None
+    version: int | None = None
+    """The current version of the watched key."""
+    room: str | None = None
+    next_offset: int | None = None
+    queue: str | None = None
+    receipt: str | None = None
+    group_id: str | None = None
+    partition_id: int | None = None
+    committed_offset: int | None = None
+    """The offset that the group has."""
+
+
 class SynapError(Exception):
     """A call failed. `code` is a stable name, of the server or of the client."""
 
     retry_is_safe = False
     """Whether nothing has happened, and the same request can succeed later."""
+    failed_step: FailedStep | None = None
+    """For a transaction that one of its steps has failed."""
 
     def __init__(self, code: str, message: str, status: int | None = None) -> None:
         super().__init__(code, message, status)
@@ -32,6 +66,14 @@ class InvalidRequestError(SynapError):
 
 class RejectedError(SynapError):
     """The present state does not allow the request: a queue is missing, or a lease has ended."""
+
+
+class TransactionAbortedError(RejectedError):
+    """A condition of a transaction does not hold, so nothing was changed. The code is `TRANSACTION_ABORTED`."""
+
+    def __init__(self, message: str, condition: FailedCondition) -> None:
+        super().__init__("TRANSACTION_ABORTED", message)
+        self.args, self.condition = (message, condition), condition
 
 
 class UnavailableError(SynapError):

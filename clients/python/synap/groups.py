@@ -1,7 +1,7 @@
 # Generated from aio/groups.py by generate.py. Do not edit.
 """Consumer groups."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import timedelta
 
@@ -23,7 +23,7 @@ class Groups(Leases[GroupDelivery]):
         self._read = replace(call, reads_events=True)
 
     def create_shared(
-        self, room: str, group: str, from_: int | str | None = None, **settings: int | str | timedelta
+        self, /, room: str, group: str, from_: int | str | None = None, **settings: int | str | timedelta
     ) -> None:
         """Creates a shared group or changes its settings. They have the server's names: `max_deliveries=3`."""
         start = None if from_ is None else str(from_)
@@ -37,6 +37,16 @@ class Groups(Leases[GroupDelivery]):
             self._call.unless("GROUP_EXISTS", "group.create", group=group, topic=topic, room=room, **settings)
             is not None
         )
+
+    def commit(self, group: str, offsets: Mapping[int, int]) -> None:
+        """Commits the next offset to read for partitions of an exclusive group, whichever member owns them."""
+        listed = [{"partition_id": partition, "offset": offset} for partition, offset in offsets.items()]
+        self._call("group.commit", group=group, offsets=listed)
+
+    def committed_offset(self, group: str, partition: int) -> int | None:
+        """Returns None if an exclusive group has committed nothing for the partition."""
+        offset: int | None = self._call("group.offset", group=group, partition_id=partition)["offset"]
+        return offset
 
     def receive(
         self, room: str, group: str, consumer: str, limit: int = 1, *, wait: Duration = 0, lease: Duration | None = None

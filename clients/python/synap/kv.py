@@ -18,6 +18,8 @@ from .subscription import Subscription
 class Kv:
     """Values are `str` or `bytes`. Other values are stored as JSON text. Times are in seconds."""
 
+    _keys_per_round = 500
+
     def __init__(self, call: Caller) -> None:
         self._call = call
 
@@ -42,7 +44,7 @@ class Kv:
     def get_all(self, keys: Iterable[str]) -> dict[str, str]:
         """Returns the texts of the keys that exist. It reads one key after another."""
         found: dict[str, str] = {}
-        for some in _rounds(keys):
+        for some in _rounds(keys, self._keys_per_round):
             # kv.mget parses values that are JSON, and so cannot tell 1 from 1.0 or "null" from a missing key.
             answers = self._call.each("kv.get", [{"key": key, "version": True} for key in some])
             found |= {key: bytes_of(each, "value").decode() for key, each in zip(some, answers, strict=True) if each}
@@ -90,7 +92,7 @@ class Kv:
 
     def delete_all(self, keys: Iterable[str]) -> int:
         """Returns how many keys were removed. Each batch of 500 keys is removed atomically."""
-        answers = [self._call("kv.mdel", keys=some) for some in _rounds(keys)]
+        answers = [self._call("kv.mdel", keys=some) for some in _rounds(keys, self._keys_per_round)]
         return sum(answer["deleted"] for answer in answers)
 
     def exists(self, key: str) -> bool:

@@ -56,7 +56,7 @@ class Queues(Leases[Delivery]):
     def __init__(self, call: Caller) -> None:
         super().__init__(call, "queue")
 
-    def create(self, queue: str, **settings: int | str | timedelta) -> bool:
+    def create(self, /, queue: str, **settings: int | str | timedelta) -> bool:
         """Creates a queue and returns True, or changes its settings. They have the server's names: `lease_ms=5000`."""
         return bool(self._call("queue.create", queue=queue, **settings)["created"])
 

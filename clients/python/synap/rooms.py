@@ -23,7 +23,7 @@ class Rooms:
         self._call = call
         self._read = replace(call, reads_events=True)
 
-    def create(self, room: str, **settings: object) -> bool:
+    def create(self, /, room: str, **settings: object) -> bool:
         """Creates a room and returns True, or changes its settings: `retention={"count": 1000}`."""
         return bool(self._call("stream.get_or_create", room=room, **settings)["created"])
 

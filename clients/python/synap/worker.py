@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 
 from ._caller import Caller
 from ._calls import log
+from ._commands import settled_receipts
 from ._leases import D, Leases
 from ._options import pause
 from ._runtime import (
@@ -123,6 +124,8 @@ class Attempt(Generic[D]):
     runner: int | None = None
     """The runner that is in its handler."""
     is_hung: bool = False
+    is_settled: bool = False
+    """Whether a transaction of its handler has settled it."""
     postponed: Postpone | None = None
     """Set by `postpone` of the delivery. It takes effect when the handler returns."""
     cancellation: Cancellation = field(default_factory=Cancellation)
@@ -160,6 +163,8 @@ class LeaseWorker(Worker, Generic[D]):
         self._start(self._work)
 
     def _work(self) -> None:
+        with self._link.lock:
+            self._link.calls.commit_listeners.add(self._on_commit)
         with self._changed:
             for _ in range(self._concurrency):
                 self._add_runner()
@@ -176,7 +181,15 @@ class LeaseWorker(Worker, Generic[D]):
             for _ in runners:
                 self._ready.put_nowait(None)
             self._cancel([*helpers, *runners])
-            self._settle_all("nack", [each.delivery for each in unfinished], release=True)
+            with self._link.lock:
+                self._link.calls.commit_listeners.discard(self._on_commit)
+            self._settle_all("nack", [each.delivery for each in unfinished if not each.is_settled], release=True)
+
+    def _on_commit(self, steps: list[Fields]) -> None:
+        """Notes the deliveries that a transaction has settled. It has the lock of the link, so it takes no other."""
+        receipts = settled_receipts(steps, self._leases._family, self._source)
+        for attempt in self._held.copy() if receipts else ():
+            attempt.is_settled |= attempt.delivery.receipt in receipts
 
     def _add_runner(self) -> None:
         number = next(self._runner_numbers)
@@ -253,6 +266,8 @@ class LeaseWorker(Worker, Generic[D]):
             if attempt not in self._held:
                 return
             self._held.remove(attempt)
+        if attempt.is_settled:
+            return
         if failure is not None:
             self._fail(attempt.delivery, failure)
         elif attempt.postponed:
@@ -282,7 +297,7 @@ class LeaseWorker(Worker, Generic[D]):
         while not self._ended.wait(self._lease / 3):
             with self._changed:
                 self._replace_hung_handlers()
-                attempts = [each for each in self._held if time.monotonic() < each.extend_until]
+                attempts = [each for each in self._held if time.monotonic() < each.extend_until and not each.is_settled]
             deliveries = [each.delivery for each in attempts]
             refused = self._settle_all("extend", deliveries, lease_ms=millis(self._lease))
             with self._changed:
@@ -292,7 +307,7 @@ class LeaseWorker(Worker, Generic[D]):
                     if attempt.delivery.receipt not in refused:
                         attempt.lease_ends = time.monotonic() + self._lease
             for attempt in lost:
-                if not self._is_cancelled(attempt, "LEASE_LOST"):
+                if not attempt.is_settled and not self._is_cancelled(attempt, "LEASE_LOST"):
                     log.warning("delivery %s of %s has lost its lease", attempt.delivery.receipt, self._name)
 
     def _replace_hung_handlers(self) -> None:

@@ -21,6 +21,7 @@ from synap import (
     AsyncJob,
     AsyncSubscription,
     AsyncSynap,
+    AsyncTransaction,
     Delivery,
     Event,
     Gap,
@@ -28,11 +29,14 @@ from synap import (
     Job,
     Json,
     KeyEvent,
+    Pending,
     PermanentFailure,
     Postpone,
     Subscription,
     Synap,
     SynapError,
+    Transaction,
+    TransactionAbortedError,
 )
 
 Client = Synap | AsyncSynap
@@ -95,6 +99,12 @@ def complete(future: "Future[Any]", function: Callable[[], object]) -> None:
         future.set_exception(SynapError("CANCELLED", "interrupted"))
     except Exception as failure:
         future.set_exception(failure)
+
+
+def count_up_to(transaction: Transaction | AsyncTransaction, request: Request) -> Pending[int]:
+    total = transaction.kv.increment(request["key"])
+    transaction.require_at_most(request["key"], request["count"])
+    return total
 
 
 class Adapter:
@@ -184,6 +194,8 @@ class Adapter:
                 return received[0].text if received else None
             case "echo":
                 return await self._echo(client, request["via"], request["name"], native(value))
+            case "transact":
+                return await self._transact(client, request)
             case "outage":
                 return outage.code if (outage := client.outage) else None
             case "renew":
@@ -214,6 +226,29 @@ class Adapter:
             case _:
                 return await self._use_jobs(client, request)
         return None
+
+    async def _transact(self, client: Client, request: Request) -> int | str:
+        transaction = client.transaction()
+        total = count_up_to(transaction, request)
+        transaction.queues.publish(request["queue"], "job")
+        try:
+            await self._call(transaction.commit)
+        except TransactionAbortedError as aborted:
+            return aborted.condition.type
+        except SynapError as error:
+            if error.failed_step is None:
+                raise
+            return f"{error.failed_step.index} {error.code}"
+        return total.value
+
+    async def _acknowledge_in_transaction(self, client: Client, item: Handled, request: Request) -> None:
+        transaction = client.transaction()
+        if isinstance(item, Delivery):
+            transaction.queues.ack(item)
+        elif isinstance(item, GroupDelivery):
+            transaction.groups.ack(item)
+        count_up_to(transaction, request)
+        await self._call(transaction.commit)
 
     async def _use_jobs(self, client: Client, request: Request) -> Json:
         jobs, queues, timeout = client.jobs, client.queues, seconds(request, "timeout")
@@ -271,7 +306,9 @@ class Adapter:
                         write(source=source, cancelled=True)
             if (outcome := finish.result()["outcome"]) == "postpone":
                 raise Postpone(**seconds(finish.result(), "delay"))
-            if outcome != "ack":
+            if outcome == "commit":
+                await self._acknowledge_in_transaction(client, item, finish.result())
+            elif outcome != "ack":
                 raise (PermanentFailure if outcome == "reject" else OSError)("as requested")
             return finish.result().get("result")
 

@@ -7,14 +7,15 @@ import { type SynapOptions, clientOptionsOf, settingsOf } from './options.js';
 import type { OutageListener } from './outages.js';
 import { TokenRenewal } from './renewal.js';
 import { type Handler, Live, type SubscribeOptions, type Subscription, Subscriptions } from './subscription.js';
+import type { Step } from './transaction-wire.js';
 
 const CLOSE_MS_MAX = 5_000;
 const HTTP_OPTIONS = 'query body headers signal timeoutMs';
 
 /** Commands, subscriptions and HTTP requests. It opens its WebSocket when a command or a subscription needs it. */
 export class SynapCore {
-  /** The workers that `close` stops. */
-  readonly workers = new Set<{ close(): Promise<void> }>();
+  /** The workers that `close` stops. They learn the steps of each committed transaction. */
+  readonly workers = new Set<{ close(): Promise<void>; committed?(steps: readonly Step[]): void }>();
   /** The option of this name. */
   readonly exactValues: boolean;
   readonly #link: Link;
@@ -69,7 +70,13 @@ export class SynapCore {
 
   /** Executes any command of the server, and returns the payload of its answer. */
   command<T = unknown>(name: string, args: object = {}, options: CommandOptions = {}): Promise<T> {
-    return this.#calls.run(name, args, options) as Promise<T>;
+    const result = this.#calls.run(name, args, options) as Promise<T>;
+    if (name !== 'transaction.run') return result;
+    return result.then((reply) => {
+      const { commands } = args as { commands: Step[] };
+      if ((reply as { success: boolean }).success) for (const worker of this.workers) worker.committed?.(commands);
+      return reply;
+    });
   }
 
   /** Starts any subscription of the server. The handler receives the messages as the server sends them. */

@@ -31,6 +31,11 @@ export function jsonCodec<V>(synap: SynapCore): Codec<V> {
   return { encode: (item) => exactJson(item, synap), decode: (stored) => asJson<V>(stored, synap.exactValues) };
 }
 
+/** Text or bytes as an item of a request. */
+export function itemOf(stored: string | Uint8Array): unknown {
+  return typeof stored === 'string' ? stored : { value_base64: toBase64(stored), encoding: 'base64' };
+}
+
 /** The base class of hashes, lists, sets and sorted sets. Without a codec the items are text. */
 export abstract class Collection<V> {
   protected readonly synap: SynapCore;
@@ -50,10 +55,7 @@ export abstract class Collection<V> {
     return pages(this.synap, command, { limit: 500, ...snake(filter), key }, call);
   }
 
-  protected readonly encode = (item: V): unknown => {
-    const stored = this.#codec.encode(item);
-    return typeof stored === 'string' ? stored : { value_base64: toBase64(stored), encoding: 'base64' };
-  };
+  protected readonly encode = (item: V): unknown => itemOf(this.#codec.encode(item));
 
   protected readonly decode = (item: unknown): V =>
     this.#codec.decode(typeof item === 'string' ? item : (valueOf('value', item as Fields) as Uint8Array));

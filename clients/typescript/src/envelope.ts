@@ -26,10 +26,7 @@ const NAME_CHARS_MAX = 65_535;
 
 /** Encodes a command. It refuses what the server cannot parse, because the server's error would name no request. */
 export function envelopeOf(settings: Settings, command: string, payload: object, options: CommandOptions): Envelope {
-  for (const [name, value] of Object.entries(payload)) {
-    // JSON would make it null, and the server would use the default.
-    if (typeof value === 'number' && !Number.isFinite(value)) throw invalid(`the argument ${name} is ${value}`);
-  }
+  checkNumbers(payload);
   const { durability, replicas, replicasTimeoutMs: replicas_timeout_ms, traceparent } = options;
   let text: string;
   try {
@@ -46,6 +43,13 @@ export function envelopeOf(settings: Settings, command: string, payload: object,
   }
   checkParserLimits(text);
   return { fields: text.slice(1, -1), bytes };
+}
+
+export function checkNumbers(payload: object): void {
+  for (const [name, value] of Object.entries(payload)) {
+    // JSON would make it null, and the server would use the default.
+    if (typeof value === 'number' && !Number.isFinite(value)) throw invalid(`the argument ${name} is ${value}`);
+  }
 }
 
 /** The fields with another `wait_ms`. They are not encoded again, because the caller can have changed the arguments. */

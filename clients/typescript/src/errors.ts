@@ -39,6 +39,14 @@ export interface ErrorDetails {
   cause?: unknown;
 }
 
+/** The step that has failed a transaction. Indexes count from 0, and conditions are steps too. */
+export interface FailedStep {
+  index: number;
+  command: string;
+  /** The element of its batch, if the server knows it. */
+  item?: number;
+}
+
 /** An error of the server, the network or the client. */
 export class SynapError extends Error {
   override readonly name = 'SynapError';
@@ -54,6 +62,8 @@ export class SynapError extends Error {
   readonly problem: Record<string, unknown> | undefined;
   /** The raw result of a pop or receive that the call could not return. */
   declare readonly taken?: unknown[];
+  /** For a transaction that one of its steps has failed. */
+  declare readonly failedStep?: FailedStep;
 
   constructor(code: string, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });

@@ -1,7 +1,7 @@
 import type { SynapCore } from './client.js';
 import type { DeadLetterFilter, RedriveState } from './dead-letters.js';
 import type { CommandOptions } from './envelope.js';
-import { checkOptions } from './errors.js';
+import { SynapError, checkOptions } from './errors.js';
 import { type RoomEvent, eventOf } from './events.js';
 import { type Fields, camel, orIf, pages, snake } from './fields.js';
 import { LEASE_OPTIONS, type LeaseOptions, LeaseWorker } from './leases.js';
@@ -25,6 +25,7 @@ export type ExclusiveGroupSettings = ({ topic: string } | { room: string }) & {
 };
 
 export interface GroupDelivery<T = unknown> extends RoomEvent<T> {
+  group: string;
   receipt: string;
   /** 1 for the first delivery. */
   deliveryCount: number;
@@ -72,6 +73,27 @@ export class Groups {
   createExclusive(group: string, settings: ExclusiveGroupSettings, call?: CommandOptions): Promise<boolean> {
     const created = this.#synap.command('group.create', { ...snake(settings), group }, call);
     return created.then(() => true, orIf('GROUP_EXISTS', false));
+  }
+
+  /** Acknowledges an event of a shared group. A worker does that itself, unless the transaction of its handler has. */
+  async ack(delivery: Pick<GroupDelivery, 'room' | 'group' | 'receipt'>, call?: CommandOptions): Promise<void> {
+    const { room, group, receipt } = delivery;
+    type Results = { results: [{ success: boolean; code: string; error: string }] };
+    const [result] = (await this.#synap.command<Results>('stream.ack', { room, group, receipts: [receipt] }, call))
+      .results;
+    if (!result.success) throw new SynapError(result.code, result.error);
+  }
+
+  /** Commits the next offset to read for partitions of an exclusive group, whichever member owns them. */
+  async commit(group: string, offsets: Record<number, number>, call?: CommandOptions): Promise<void> {
+    const listed = Object.entries(offsets).map(([partition, offset]) => ({ partition_id: Number(partition), offset }));
+    await this.#synap.command('group.commit', { group, offsets: listed }, call);
+  }
+
+  /** Returns `null` if an exclusive group has committed nothing for the partition. */
+  async committedOffset(group: string, partition: number, call?: CommandOptions): Promise<number | null> {
+    const args = { group, partition_id: partition };
+    return (await this.#synap.command<{ offset: number | null }>('group.offset', args, call)).offset;
   }
 
   /** Processes events of a shared group. An event is acknowledged if the handler returns, and retried if it throws. */
@@ -137,9 +159,14 @@ export class Groups {
 }
 
 class SharedWorker<T> extends LeaseWorker<GroupDelivery<T>> {
-  readonly #place: object;
+  readonly #place: { room: string; group: string };
 
-  constructor(synap: SynapCore, place: object, handler: WorkHandler<GroupDelivery<T>>, options: LeaseOptions) {
+  constructor(
+    synap: SynapCore,
+    place: { room: string; group: string },
+    handler: WorkHandler<GroupDelivery<T>>,
+    options: LeaseOptions,
+  ) {
     super(synap, 'stream', place, handler, options);
     this.#place = place;
   }
@@ -153,6 +180,6 @@ class SharedWorker<T> extends LeaseWorker<GroupDelivery<T>> {
     if (this.closing.aborted || limit === 0) return;
     const args = { ...this.#place, ...this.terms, limit, wait_ms: WAIT_MS };
     const { data } = await this.synap.command<{ data: Fields[] }>('stream.receive', args, { signal: this.closing });
-    for (const fields of data) this.accept(eventOf(fields));
+    for (const fields of data) this.accept(Object.assign(eventOf<GroupDelivery<T>>(fields), this.#place));
   }
 }

@@ -1,6 +1,7 @@
 import type { SynapCore } from './client.js';
 import { SynapError, handlerFailed, invalid, messageOf, positive } from './errors.js';
 import { randomId } from './json.js';
+import { type Step, settledReceipts } from './transaction-wire.js';
 import {
   PermanentFailure,
   Postpone,
@@ -46,6 +47,13 @@ export interface Held<D> {
   /** The delay with which the handler has called `postpone`. */
   postponeMs?: number;
   settling?: boolean;
+  /** A transaction of its handler has settled the delivery. */
+  committed?: boolean;
+}
+
+/** After a nack in a transaction, the next delivery can arrive while the handler runs. */
+function isCommitted<D>({ committed, latest, handled }: Held<D>): boolean {
+  return committed === true && latest === handled;
 }
 
 /** The command that ends a delivery, and its arguments. */
@@ -99,6 +107,13 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     this.#family = family;
     this.#place = place;
     this.#handler = handler;
+  }
+
+  /** Notes the deliveries that a transaction has settled. */
+  committed(steps: readonly Step[]): void {
+    const receipts = settledReceipts(steps, this.#family, this.#place);
+    if (receipts.size === 0) return;
+    for (const job of this.held.values()) job.committed ||= receipts.has(job.handled?.receipt);
   }
 
   /** Waits until a further handler can run, and returns how many can. */
@@ -181,7 +196,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     for (const job of unfinished) job.controller.abort();
     for (const job of jobs) job.watch?.abort();
     this.#finished.abort();
-    await this.release(unfinished.map((job) => job.latest.receipt));
+    await this.release(unfinished.filter((job) => !isCommitted(job)).map((job) => job.latest.receipt));
   }
 
   /** Returns the errors of the receipts that the server has refused. */
@@ -235,7 +250,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     job.settling = true;
     let settled: D;
     try {
-      settled = await this.#settleLatest(job, handled, settlement);
+      settled = job.committed ? handled : await this.#settleLatest(job, handled, settlement);
     } catch (error) {
       settled = job.latest;
       if (settlement[0] === 'ack') this.#remember(identity, settlement);
@@ -282,7 +297,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
 
   async #extend(): Promise<void> {
     const held = [...this.held.values()]
-      .filter((job) => !job.settling && job.expired !== job.latest.receipt)
+      .filter((job) => !job.settling && !isCommitted(job) && job.expired !== job.latest.receipt)
       .slice(0, HELD_MAX)
       .map((job) => [job, job.latest.receipt] as const);
     if (held.length === 0 || this.synap.state === 'reconnecting') return;
@@ -293,7 +308,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     );
     for (const [job, receipt] of held) {
       const refusal = refused.get(receipt);
-      if (!refusal || job.settling || job.latest.receipt !== receipt) continue;
+      if (!refusal || job.settling || isCommitted(job) || job.latest.receipt !== receipt) continue;
       job.expired = receipt;
       if (job.handled) void this.refused(job, refusal);
       else this.#drop(job);

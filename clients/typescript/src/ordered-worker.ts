@@ -4,6 +4,7 @@ import { type RoomEvent, eventOf } from './events.js';
 import { only } from './fields.js';
 import { randomId } from './json.js';
 import { onAbort } from './options.js';
+import { REQUIRE, type Step, TransactionAbortedError } from './transaction-wire.js';
 import {
   PermanentFailure,
   type WorkHandler,
@@ -44,7 +45,14 @@ interface Reader {
   /** Gives up the running handler. */
   abandon: AbortController;
   running?: Promise<void>;
+  /** The event that is in the handler. */
+  event?: RoomEvent;
+  /** The commit of the worker or of a transaction; it never rejects. Two at once could move the offset back. */
+  committing?: Promise<unknown>;
 }
+
+/** Sends a transaction with two more steps: the offset is still the known one, and its commit. */
+export type OffsetCommit = <R>(send: (lastSteps: Step[]) => Promise<R>) => Promise<R>;
 
 /** The worker asks for its assignment and commits this often. */
 const TURN_MS = 500;
@@ -66,6 +74,30 @@ export class OrderedWorker<T> extends WorkerLoop {
     this.#handler = handler;
     this.#attempts = options.attempts === undefined ? Infinity : positive('attempts', options.attempts);
     this.#attemptMaxMs = positive('attemptMaxMs', options.attemptMaxMs ?? 3_600_000);
+  }
+
+  /** Returns nothing unless a handler of this worker has the event. */
+  offsetCommit(event: RoomEvent): OffsetCommit | undefined {
+    const [partition, reader] = [...this.#readers].find(([, each]) => each.event === event) ?? [];
+    if (!reader) return undefined;
+    const [place, offset] = [{ group_id: this.#names.group, partition_id: partition }, event.offset + 1];
+    return async (send) => {
+      while (reader.committing) await reader.committing;
+      if (reader.abandon.signal.aborted || (reader.committed ?? 0) >= offset) {
+        throw new SynapError('STALE_GENERATION', 'the event is committed, or another handler has it');
+      }
+      const guard = { command: REQUIRE, payload: { ...place, committed_offset: reader.committed } };
+      return committing([reader], async () => {
+        try {
+          const result = await send([guard, { command: 'group.commit', payload: { ...place, offset } }]);
+          reader.committed = reader.next = offset;
+          return result;
+        } catch (error) {
+          if (makesOffsetUnknown(error)) discard(reader);
+          throw error;
+        }
+      });
+    };
   }
 
   protected async step(): Promise<void> {
@@ -128,11 +160,7 @@ export class OrderedWorker<T> extends WorkerLoop {
       for (const [partition, reader] of this.#readers) {
         const held = assignment.partitions.includes(partition) || assignment.revoked.includes(partition);
         // The progress of this reader must not overwrite a reset of the offsets, or the commits of another member.
-        if (!held || offsets.get(partition) !== reader.committed) {
-          reader.stop.abort();
-          reader.abandon.abort();
-          reader.next = reader.committed;
-        }
+        if (!held || offsets.get(partition) !== reader.committed) discard(reader);
       }
     }
     return (this.#assignment = assignment);
@@ -147,11 +175,17 @@ export class OrderedWorker<T> extends WorkerLoop {
       ([, { stoppedAt, running }]) => stoppedAt && (!running || Date.now() - stoppedAt >= this.graceMs),
     );
     const ahead = readers
-      .filter(([, reader]) => reader.next !== reader.committed)
+      .filter(([, reader]) => reader.next !== reader.committed && !reader.committing)
       .map(([id, reader]) => ({ id, reader, offset: reader.next }));
     if (ahead.length > 0) {
-      await this.#ask('commit', { generation, offsets: ahead.map(({ id, offset }) => ({ partition_id: id, offset })) });
-      for (const { reader, offset } of ahead) reader.committed = offset;
+      const offsets = ahead.map(({ id, offset }) => ({ partition_id: id, offset }));
+      await committing(
+        ahead.map(({ reader }) => reader),
+        async () => {
+          await this.#ask('commit', { generation, offsets });
+          for (const { reader, offset } of ahead) reader.committed = offset;
+        },
+      );
     }
     for (const [partition, reader] of ended) {
       reader.abandon.abort();
@@ -177,8 +211,9 @@ export class OrderedWorker<T> extends WorkerLoop {
     };
     reader.stop.signal.addEventListener('abort', () => (reader.stoppedAt = Date.now()));
     const onEvent = async (event: RoomEvent<T>) => {
+      reader.event = event;
       await (reader.running = this.#process(reader, event));
-      reader.running = undefined;
+      reader.running = reader.event = undefined;
     };
     this.synap.subscribe(
       'stream.subscribe',
@@ -209,7 +244,8 @@ export class OrderedWorker<T> extends WorkerLoop {
       } catch (thrown) {
         if (reader.abandon.signal.aborted) return;
         this.failed(handlerFailed(thrown));
-        if (thrown instanceof PermanentFailure || attempt >= this.#attempts) break;
+        const isCommitted = reader.committed === event.offset + 1;
+        if (isCommitted || thrown instanceof PermanentFailure || attempt >= this.#attempts) break;
         await pause(Math.min(10_000, 50 * 2 ** attempt), reader.stop.signal);
       }
     }
@@ -234,4 +270,26 @@ export class OrderedWorker<T> extends WorkerLoop {
   #ask<A>(verb: string, args: object = {}): Promise<A> {
     return this.synap.command(`group.${verb}`, { ...this.#names, ...args });
   }
+}
+
+/** Ends a reader without a further commit. Its successor starts at the offset that the server has. */
+function discard(reader: Reader): void {
+  reader.stop.abort();
+  reader.abandon.abort();
+  reader.next = reader.committed;
+}
+
+/** Runs a commit, and keeps other commits of these readers away meanwhile. */
+function committing<R>(readers: Reader[], commit: () => Promise<R>): Promise<R> {
+  const result = commit();
+  const end = () => readers.forEach((reader) => (reader.committing = undefined));
+  const ended = result.then(end, end);
+  for (const reader of readers) reader.committing = ended;
+  return result;
+}
+
+/** Whether the worker must read the committed offset again after this failure of a transaction. */
+function makesOffsetUnknown(error: unknown): boolean {
+  if (error instanceof TransactionAbortedError) return error.condition.type === 'committed_offset';
+  return error instanceof SynapError && error.outcomeUnknown;
 }

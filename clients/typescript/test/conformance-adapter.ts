@@ -13,6 +13,8 @@ import {
   type Subscription,
   Synap,
   SynapError,
+  type Transaction,
+  TransactionAbortedError,
   bytesOf,
   parseJson,
   stringifyJson,
@@ -145,15 +147,34 @@ async function echo(synap: Synap, request: Request): Promise<string> {
   }
 }
 
+function countUpTo(tx: Transaction, { key, count }: Request): Promise<number> {
+  const sum = tx.kv.increment(key);
+  tx.requireAtMost(key, count);
+  return sum;
+}
+
+async function transact(synap: Synap, request: Request): Promise<number | string> {
+  try {
+    const [sum] = await synap.transaction((tx) => [countUpTo(tx, request), tx.queues.publish(request.queue, 'job')]);
+    return sum;
+  } catch (error) {
+    if (error instanceof TransactionAbortedError) return error.condition.type;
+    if (error instanceof SynapError && error.failedStep) return `${error.failedStep.index} ${error.code}`;
+    throw error;
+  }
+}
+
 function startWorker(synap: Synap, request: Request): void {
   const { id: source, concurrency, lease_ms: leaseMs, lease_max_ms: leaseMaxMs, grace_ms: graceMs } = request;
   const onError = (error: SynapError) => console.error(`worker ${source}: ${error.code} ${error.message}`);
   const options = { concurrency, leaseMs, leaseMaxMs, graceMs, onError };
-  const handle = async (value: string, receipt?: string) => {
+  const handle = async (value: string, receipt?: string, ack?: (tx: Transaction) => unknown) => {
     const call = ++calls;
     write({ source, value, call, receipt });
-    const { outcome, result, delay_ms } = await new Promise<Request>((resolve) => handlers.set(call, resolve));
+    const finish = await new Promise<Request>((resolve) => handlers.set(call, resolve));
+    const { outcome, result, delay_ms } = finish;
     handlers.delete(call);
+    if (outcome === 'commit') return synap.transaction((tx) => [ack?.(tx), countUpTo(tx, finish)]);
     if (outcome === 'postpone') throw new Postpone(delay_ms);
     if (outcome !== 'ack') throw outcome === 'reject' ? new PermanentFailure('rejected') : new Error('failed');
     return result;
@@ -167,8 +188,8 @@ function startWorker(synap: Synap, request: Request): void {
     return;
   }
   const worker = request.queue
-    ? synap.queues.worker(request.queue, (each) => handle(each.text(), each.receipt), options)
-    : synap.groups.worker(request.room, request.group, (each) => handle(textOf(each), each.receipt), options);
+    ? synap.queues.worker(request.queue, (each) => handle(each.text(), each.receipt, (tx) => tx.queues.ack(each)), options)
+    : synap.groups.worker(request.room, request.group, (each) => handle(textOf(each), each.receipt, (tx) => tx.groups.ack(each)), options);
   resources.set(source, worker);
 }
 
@@ -224,6 +245,7 @@ function execute(request: Request, call: CommandOptions): unknown {
     watch: () => open(id, (emit, options) => synap.kv.watch(key, (each) => emit(each.value ?? null), options)),
     subscribe: () =>
       open(id, (emit, options) => synap.pubsub.subscribe(request.channel, (each) => emit(textOf(each)), options)),
+    transact: () => transact(synap, request),
     worker: () => startWorker(synap, request),
     finish: () => handlers.get(request.call)?.(request),
     promote: () => synap.queues.promote(queue, [request.message], call),

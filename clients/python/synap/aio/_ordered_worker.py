@@ -2,17 +2,26 @@
 
 import math
 import time
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
+from typing import Any
 
 from .._calls import log
 from .._options import pause
-from .._values import Duration, Fields, millis, seconds
-from ..errors import PermanentFailure, RejectedError, SynapError
+from .._values import Duration, Fields, T, millis, seconds
+from ..errors import (
+    IndeterminateError,
+    PermanentFailure,
+    RejectedError,
+    ServerFaultError,
+    SynapError,
+    TransactionAbortedError,
+)
 from ..events import Event
 from ._caller import AsyncCaller
-from ._runtime import AsyncFlag, AsyncHandler, AsyncTask, call_handler
+from ._runtime import AsyncCondition, AsyncFlag, AsyncHandler, AsyncTask, call_handler
 from .rooms import read_event
 from .subscription import AsyncSubscription
 from .worker import HUNG_HANDLERS_MAX, AsyncWorker
@@ -32,6 +41,48 @@ class _Partition:
     """The time limit of the handler that runs."""
     is_abandoned: bool = False
     """Whether another reader has replaced this one."""
+    event: Event | None = None
+    """The event that is in the handler."""
+    is_committing: bool = False
+    """Whether the worker or a transaction is committing. Two commits at once could move the offset back."""
+
+
+class AsyncOffsetCommit:
+    """Commits the offset after an event in the transaction of its handler."""
+
+    def __init__(self, group: str, partition: _Partition, event: Event, changed: AsyncCondition) -> None:
+        self._group, self._partition, self._offset, self._changed = group, partition, event.offset + 1, changed
+
+    async def run(self, send: Callable[[list[Fields]], Coroutine[Any, Any, T]]) -> T:
+        """Sends the transaction with two more steps: the offset is still the known one, and its commit."""
+        partition = self._partition
+        with self._changed:
+            await self._changed.wait_for(lambda: not partition.is_committing)
+            if partition.is_abandoned or (partition.committed or 0) >= self._offset:
+                raise RejectedError("STALE_GENERATION", "the event is committed, or another handler has it")
+            partition.is_committing = True
+        place = {"group_id": self._group, "partition_id": partition.id}
+        guard = {"command": "transaction.require", "payload": {**place, "committed_offset": partition.committed}}
+        try:
+            result = await send([guard, {"command": "group.commit", "payload": {**place, "offset": self._offset}}])
+            partition.committed = partition.next = self._offset
+            return result
+        except BaseException as error:
+            if _makes_offset_unknown(error):
+                partition.next, partition.is_abandoned = partition.committed, True
+                partition.error = RejectedError("STALE_GENERATION", f"the offset of partition {partition.id} is stale")
+            raise
+        finally:
+            with self._changed:
+                partition.is_committing = False
+                self._changed.notify_all()
+
+
+def _makes_offset_unknown(error: BaseException) -> bool:
+    """Whether the worker must read the committed offset again after this failure of a transaction."""
+    if isinstance(error, TransactionAbortedError):
+        return error.condition.type == "committed_offset"
+    return isinstance(error, IndeterminateError | ServerFaultError) or not isinstance(error, SynapError | ValueError)
 
 
 class AsyncOrderedWorker(AsyncWorker):
@@ -58,7 +109,13 @@ class AsyncOrderedWorker(AsyncWorker):
         self._partitions: list[_Partition] = []
         self._attempt_max = seconds(attempt_max)
         self._hung: list[AsyncTask] = []
+        self._changed = AsyncCondition()
         self._start(self._work)
+
+    def _offset_commit(self, event: Event) -> AsyncOffsetCommit | None:
+        """Returns None unless a handler of this worker has the event."""
+        partition = next((each for each in self._partitions if each.event is event), None)
+        return AsyncOffsetCommit(self._name, partition, event, self._changed) if partition else None
 
     async def _work(self) -> None:
         failures = 0
@@ -171,25 +228,31 @@ class AsyncOrderedWorker(AsyncWorker):
         while self._place:
             await self._beat()
             owned = self._place["partitions"] + self._place["revoked"]
-            moved = [(each, each.next) for each in self._partitions if each.next != each.committed and each.id in owned]
-            if not moved:
-                return
-            # An offset that this worker has not committed was reset by an operator, and must stay.
-            stored = await self._offsets()
-            moved = [(each, offset) for each, offset in moved if stored[each.id] == each.committed]
-            offsets = [{"partition_id": each.id, "offset": offset} for each, offset in moved]
+            with self._changed:
+                idle = [each for each in self._partitions if each.id in owned and not each.is_committing]
+                moved = [each for each in idle if each.next != each.committed]
+                for each in moved:
+                    each.is_committing = True
             try:
-                if offsets:
-                    await self._call(
-                        "group.commit", **self._member, generation=self._place["generation"], offsets=offsets
-                    )
+                await self._commit_offsets(moved)
+                return
             except RejectedError as error:
                 if error.code != "STALE_GENERATION":
                     raise
-            else:
-                for each, offset in moved:
-                    each.committed = offset
-                return
+            finally:
+                with self._changed:
+                    for each in moved:
+                        each.is_committing = False
+                    self._changed.notify_all()
+
+    async def _commit_offsets(self, partitions: list[_Partition]) -> None:
+        # An offset that this worker has not committed was reset by an operator, and must stay.
+        stored = await self._offsets() if partitions else {}
+        if moved := [(each, each.next) for each in partitions if stored[each.id] == each.committed]:
+            offsets = [{"partition_id": each.id, "offset": offset} for each, offset in moved]
+            await self._call("group.commit", **self._member, generation=self._place["generation"], offsets=offsets)
+            for each, offset in moved:
+                each.committed = offset
 
     async def _read(self, partition: _Partition, events: AsyncSubscription[object], over: AsyncFlag) -> None:
         try:
@@ -212,14 +275,19 @@ class AsyncOrderedWorker(AsyncWorker):
                 await over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
+            partition.event = event
             _, failure = await call_handler(self._handler, event)
-            partition.attempt_ends = math.inf
+            partition.event, partition.attempt_ends = None, math.inf
+            if partition.error:
+                return False
             if failure is None:
                 return True
             if isinstance(failure, PermanentFailure):
                 log.error("the worker of %s skips the event %s", self._name, event.id, exc_info=failure)
                 return True
             log.error("the handler of %s has failed on the event %s", self._name, event.id, exc_info=failure)
+            if partition.committed == event.offset + 1:  # It has failed after its transaction.
+                return True
             await over.wait(pause(failures, _HANDLER_BACKOFF))
             failures += 1
         return False

@@ -31,6 +31,7 @@ from .sets import AsyncSets
 from .sorted_sets import AsyncSortedSets
 from .subscription import AsyncSubscription
 from .topics import AsyncTopics
+from .transaction import AsyncTransaction
 
 
 class AsyncSynap:
@@ -97,6 +98,10 @@ class AsyncSynap:
             warn("durable ignores timeout without replicas")
         named = {"durability": "fsync" if disk else None, "replicas": replicas, "replicas_timeout_ms": millis(timeout)}
         return copy.copy(self)._use(replace(self._call, envelope=arguments(named)))
+
+    def transaction(self) -> AsyncTransaction:
+        """Starts to collect the steps of a transaction, which the server executes all or not at all."""
+        return AsyncTransaction(self._call)
 
     async def command(self, name: str, /, **args: object) -> Json:
         """Executes any command of the server. `from_` stands for `from`; an argument that is None is left out."""

@@ -1,6 +1,6 @@
 """Consumer groups."""
 
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Mapping
 from dataclasses import replace
 from datetime import timedelta
 
@@ -22,7 +22,7 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
         self._read = replace(call, reads_events=True)
 
     async def create_shared(
-        self, room: str, group: str, from_: int | str | None = None, **settings: int | str | timedelta
+        self, /, room: str, group: str, from_: int | str | None = None, **settings: int | str | timedelta
     ) -> None:
         """Creates a shared group or changes its settings. They have the server's names: `max_deliveries=3`."""
         start = None if from_ is None else str(from_)
@@ -36,6 +36,16 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
             await self._call.unless("GROUP_EXISTS", "group.create", group=group, topic=topic, room=room, **settings)
             is not None
         )
+
+    async def commit(self, group: str, offsets: Mapping[int, int]) -> None:
+        """Commits the next offset to read for partitions of an exclusive group, whichever member owns them."""
+        listed = [{"partition_id": partition, "offset": offset} for partition, offset in offsets.items()]
+        await self._call("group.commit", group=group, offsets=listed)
+
+    async def committed_offset(self, group: str, partition: int) -> int | None:
+        """Returns None if an exclusive group has committed nothing for the partition."""
+        offset: int | None = (await self._call("group.offset", group=group, partition_id=partition))["offset"]
+        return offset
 
     async def receive(
         self, room: str, group: str, consumer: str, limit: int = 1, *, wait: Duration = 0, lease: Duration | None = None

@@ -9,8 +9,6 @@ from .._values import Duration, Fields, Json, bytes_of, millis, several, stored_
 from ._caller import AsyncCaller
 from .subscription import AsyncSubscription
 
-_KEYS_PER_ROUND = 500
-
 
 @dataclass(frozen=True)
 class Versioned:
@@ -51,6 +49,8 @@ class KeyEvent:
 class AsyncKv:
     """Values are `str` or `bytes`. Other values are stored as JSON text. Times are in seconds."""
 
+    _keys_per_round = 500
+
     def __init__(self, call: AsyncCaller) -> None:
         self._call = call
 
@@ -75,7 +75,7 @@ class AsyncKv:
     async def get_all(self, keys: Iterable[str]) -> dict[str, str]:
         """Returns the texts of the keys that exist. It reads one key after another."""
         found: dict[str, str] = {}
-        for some in _rounds(keys):
+        for some in _rounds(keys, self._keys_per_round):
             # kv.mget parses values that are JSON, and so cannot tell 1 from 1.0 or "null" from a missing key.
             answers = await self._call.each("kv.get", [{"key": key, "version": True} for key in some])
             found |= {key: bytes_of(each, "value").decode() for key, each in zip(some, answers, strict=True) if each}
@@ -123,7 +123,7 @@ class AsyncKv:
 
     async def delete_all(self, keys: Iterable[str]) -> int:
         """Returns how many keys were removed. Each batch of 500 keys is removed atomically."""
-        answers = [await self._call("kv.mdel", keys=some) for some in _rounds(keys)]
+        answers = [await self._call("kv.mdel", keys=some) for some in _rounds(keys, self._keys_per_round)]
         return sum(answer["deleted"] for answer in answers)
 
     async def exists(self, key: str) -> bool:
@@ -165,10 +165,10 @@ class AsyncKv:
         return AsyncSubscription(self._call, "kv.watch", named, _read_change, buffer)
 
 
-def _rounds(keys: Iterable[str]) -> list[list[str]]:
+def _rounds(keys: Iterable[str], size: int) -> list[list[str]]:
     several("keys", keys)
     distinct = list(dict.fromkeys(keys))
-    return [distinct[start : start + _KEYS_PER_ROUND] for start in range(0, len(distinct), _KEYS_PER_ROUND)]
+    return [distinct[start : start + size] for start in range(0, len(distinct), size)]
 
 
 def _read_change(event: Fields) -> KeyEvent | Gap | None:

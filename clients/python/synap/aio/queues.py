@@ -127,7 +127,7 @@ class AsyncQueues(AsyncLeases[Delivery]):
     def __init__(self, call: AsyncCaller) -> None:
         super().__init__(call, "queue")
 
-    async def create(self, queue: str, **settings: int | str | timedelta) -> bool:
+    async def create(self, /, queue: str, **settings: int | str | timedelta) -> bool:
         """Creates a queue and returns True, or changes its settings. They have the server's names: `lease_ms=5000`."""
         return bool((await self._call("queue.create", queue=queue, **settings))["created"])
 

@@ -32,7 +32,7 @@ class AsyncRooms:
         self._call = call
         self._read = replace(call, reads_events=True)
 
-    async def create(self, room: str, **settings: object) -> bool:
+    async def create(self, /, room: str, **settings: object) -> bool:
         """Creates a room and returns True, or changes its settings: `retention={"count": 1000}`."""
         return bool((await self._call("stream.get_or_create", room=room, **settings))["created"])
 

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, Generic, TypeVar
 
 from .._calls import log
+from .._commands import settled_receipts
 from .._options import pause
 from .._values import Duration, Fields, millis, seconds
 from ..errors import InvalidRequestError, PermanentFailure, Postpone, SynapError
@@ -135,6 +136,8 @@ class Attempt(Generic[D]):
     runner: int | None = None
     """The runner that is in its handler."""
     is_hung: bool = False
+    is_settled: bool = False
+    """Whether a transaction of its handler has settled it."""
     postponed: Postpone | None = None
     """Set by `postpone` of the delivery. It takes effect when the handler returns."""
     cancellation: AsyncCancellation = field(default_factory=AsyncCancellation)
@@ -172,6 +175,8 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
         self._start(self._work)
 
     async def _work(self) -> None:
+        with self._link.lock:
+            self._link.calls.commit_listeners.add(self._on_commit)
         with self._changed:
             for _ in range(self._concurrency):
                 self._add_runner()
@@ -188,7 +193,15 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
             for _ in runners:
                 self._ready.put_nowait(None)
             await self._cancel([*helpers, *runners])
-            await self._settle_all("nack", [each.delivery for each in unfinished], release=True)
+            with self._link.lock:
+                self._link.calls.commit_listeners.discard(self._on_commit)
+            await self._settle_all("nack", [each.delivery for each in unfinished if not each.is_settled], release=True)
+
+    def _on_commit(self, steps: list[Fields]) -> None:
+        """Notes the deliveries that a transaction has settled. It has the lock of the link, so it takes no other."""
+        receipts = settled_receipts(steps, self._leases._family, self._source)
+        for attempt in self._held.copy() if receipts else ():
+            attempt.is_settled |= attempt.delivery.receipt in receipts
 
     def _add_runner(self) -> None:
         number = next(self._runner_numbers)
@@ -265,6 +278,8 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
             if attempt not in self._held:
                 return
             self._held.remove(attempt)
+        if attempt.is_settled:
+            return
         if failure is not None:
             await self._fail(attempt.delivery, failure)
         elif attempt.postponed:
@@ -294,7 +309,7 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
         while not await self._ended.wait(self._lease / 3):
             with self._changed:
                 self._replace_hung_handlers()
-                attempts = [each for each in self._held if time.monotonic() < each.extend_until]
+                attempts = [each for each in self._held if time.monotonic() < each.extend_until and not each.is_settled]
             deliveries = [each.delivery for each in attempts]
             refused = await self._settle_all("extend", deliveries, lease_ms=millis(self._lease))
             with self._changed:
@@ -304,7 +319,7 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
                     if attempt.delivery.receipt not in refused:
                         attempt.lease_ends = time.monotonic() + self._lease
             for attempt in lost:
-                if not await self._is_cancelled(attempt, "LEASE_LOST"):
+                if not attempt.is_settled and not await self._is_cancelled(attempt, "LEASE_LOST"):
                     log.warning("delivery %s of %s has lost its lease", attempt.delivery.receipt, self._name)
 
     def _replace_hung_handlers(self) -> None:

@@ -24,6 +24,7 @@ import io.synap.client.queue.Queues;
 import io.synap.client.room.Groups;
 import io.synap.client.room.Rooms;
 import io.synap.client.room.Topics;
+import io.synap.client.transaction.Transaction;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.transport.Durability;
@@ -240,6 +241,11 @@ public final class SynapClient implements AutoCloseable {
     /** Returns the job API for payloads and results of the codecs' types. Both must encode JSON. */
     public <P, R> Jobs<P, R> jobs(Codec<P> payloads, Codec<R> results) {
         return new Jobs<>(caller, executor, jobCallLimits, payloads, results);
+    }
+
+    /** Starts to collect the steps of a transaction, which the server executes all or not at all. */
+    public Transaction transaction() {
+        return new Transaction(caller, executor);
     }
 
     /**

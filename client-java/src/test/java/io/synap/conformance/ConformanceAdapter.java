@@ -10,6 +10,7 @@ import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.codec.JsonCodec;
 import io.synap.client.error.ClientFault;
+import io.synap.client.error.FailedCondition;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.job.JobFailedException;
 import io.synap.client.job.JobTimeoutException;
@@ -23,10 +24,13 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Queues;
 import io.synap.client.room.From;
+import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomItem;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Topics;
+import io.synap.client.transaction.Condition;
+import io.synap.client.transaction.Transaction;
 import io.synap.client.transport.CallObserver;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
@@ -55,6 +59,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -232,6 +237,9 @@ public final class ConformanceAdapter {
             case "promote", "discard" -> {
                 return changeMessage(synap.queues(), request);
             }
+            case "transact" -> {
+                return transact(synap.transaction(), request);
+            }
             case "renew" -> await(request, synap.renewToken());
             case "push" -> await(request, synap.lists(Codec.text()).addLast(key, List.of(value)));
             case "publish" -> await(request, synap.queues().publish(queue, value));
@@ -240,6 +248,30 @@ public final class ConformanceAdapter {
             default -> open(id, client, request);
         }
         return null;
+    }
+
+    private Object transact(Transaction transaction, JsonNode request) {
+        CompletionStage<Long> sum = countUpTo(transaction, request);
+        transaction.queues().publish(request.path("queue").asText(), "job");
+        try {
+            await(request, transaction.commit());
+            return await(request, sum);
+        } catch (RuntimeException e) {
+            if (!(Caller.cause(e) instanceof SynapClientException error)) {
+                throw e;
+            }
+            return error.failedCondition()
+                    .map(FailedCondition::type)
+                    .or(() -> error.failedStep().map(step -> step.index() + " " + error.code()))
+                    .orElseThrow(() -> e);
+        }
+    }
+
+    private static CompletionStage<Long> countUpTo(Transaction transaction, JsonNode request) {
+        String key = request.path("key").asText();
+        CompletionStage<Long> sum = transaction.kv().increment(key);
+        transaction.require(Condition.key(key).isAtMost(request.path("count").asLong()));
+        return sum;
     }
 
     private static Jobs<String, String> jobs(SynapClient synap) {
@@ -406,20 +438,35 @@ public final class ConformanceAdapter {
                     .lease(millis(request, "lease_ms"))
                     .leaseMax(millis(request, "lease_max_ms"))
                     .grace(millis(request, "grace_ms"));
-            return blocking
-                    ? setup.handle(
-                            each -> handle(id, each.payload(), each.receipt()).join())
-                    : setup.handleAsync(each -> handle(id, each.payload(), each.receipt()));
+            Function<Delivery<String>, CompletableFuture<String>> handler = each -> handle(
+                    event(id).put("value", each.payload()).put("receipt", each.receipt()),
+                    finish -> commit(synap, finish, steps -> steps.queues().ack(each)));
+            return blocking ? setup.handle(each -> handler.apply(each).join()) : setup.handleAsync(handler::apply);
         }
+        return groupWorker(id, synap, request);
+    }
+
+    private Worker groupWorker(int id, SynapClient synap, JsonNode request) {
+        String room = request.path("room").asText();
+        String group = request.path("group").asText();
         var setup = synap.rooms()
-                .worker(request.path("room").asText(), request.path("group").asText())
-                .concurrency(concurrency)
+                .worker(room, group)
+                .concurrency(request.path("concurrency").asInt())
                 .lease(millis(request, "lease_ms"))
                 .extendFor(millis(request, "lease_max_ms"))
                 .grace(millis(request, "grace_ms"));
-        return blocking
-                ? setup.handle(each -> handle(id, each.value(), each.receipt()).join())
-                : setup.handleAsync(each -> handle(id, each.value(), each.receipt()));
+        Function<GroupDelivery<String>, CompletableFuture<String>> handler = each -> handle(
+                event(id).put("value", each.value()).put("receipt", each.receipt()),
+                finish ->
+                        commit(synap, finish, steps -> steps.rooms().group(room, group).ack(each)));
+        return blocking ? setup.handle(each -> handler.apply(each).join()) : setup.handleAsync(handler::apply);
+    }
+
+    private static void commit(SynapClient synap, JsonNode finish, Consumer<Transaction> ack) {
+        Transaction transaction = synap.transaction();
+        ack.accept(transaction);
+        countUpTo(transaction, finish);
+        transaction.commitAndWait();
     }
 
     private static String awaitJob(int worker, CompletableFuture<String> result) {
@@ -442,18 +489,22 @@ public final class ConformanceAdapter {
         return result;
     }
 
-    private CompletableFuture<String> handle(int worker, String value, String receipt) {
-        return handle(event(worker).put("value", value).put("receipt", receipt));
+    private CompletableFuture<String> handle(ObjectNode jobEvent) {
+        return handle(jobEvent, finish -> {});
     }
 
     /** Reports a handler's call, and returns the stage that {@code finish} completes. */
-    private CompletableFuture<String> handle(ObjectNode event) {
+    private CompletableFuture<String> handle(ObjectNode event, Consumer<JsonNode> commit) {
         int call = handlerCalls.incrementAndGet();
         CompletableFuture<JsonNode> outcome = new CompletableFuture<>();
         outcomes.put(call, outcome);
         write(event.put("call", call));
         return outcome.thenApply(finish -> switch (finish.path("outcome").asText()) {
             case "ack" -> finish.path("result").asText();
+            case "commit" -> {
+                commit.accept(finish);
+                yield "";
+            }
             case "reject" -> throw new PermanentFailureException("reject");
             case "postpone" -> throw new PostponeException(millis(finish, "delay_ms"));
             default -> throw new IllegalStateException("fail");

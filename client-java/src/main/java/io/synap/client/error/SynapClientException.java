@@ -2,6 +2,7 @@ package io.synap.client.error;
 
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,9 @@ public abstract sealed class SynapClientException extends RuntimeException
      * The raw items that the failed call removed from the server, or null if none. Set before the exception is thrown.
      */
     private transient @Nullable List<byte[]> taken;
+
+    /** Set before the exception is thrown. */
+    private transient @Nullable FailedCondition failedCondition;
 
     SynapClientException(String code, String message, String hint, @Nullable Throwable cause) {
         super(code + ": " + message + (hint.isEmpty() ? "" : " (" + hint + ")"), cause);
@@ -92,10 +96,28 @@ public abstract sealed class SynapClientException extends RuntimeException
         return of(ErrorCode.Kind.INDETERMINATE, fault.name(), message, hint, null);
     }
 
+    /** Creates the error of a transaction whose condition does not hold. */
+    public static SynapClientException aborted(String message, FailedCondition condition) {
+        SynapClientException error = of(ClientFault.TRANSACTION_ABORTED, message, null);
+        error.failedCondition = condition;
+        return error;
+    }
+
+    /** After TRANSACTION_ABORTED, the condition or watch that does not hold. */
+    public Optional<FailedCondition> failedCondition() {
+        return Optional.ofNullable(failedCondition);
+    }
+
+    /** For a transaction that one of its steps has failed, that step. */
+    public Optional<FailedStep> failedStep() {
+        return FailedStep.of(detail);
+    }
+
     /** The same error with the stack trace of the calling thread; the original is its cause. */
     public SynapClientException again() {
         SynapClientException copy = of(kind(), code, detail, hint, this);
         copy.taken = taken;
+        copy.failedCondition = failedCondition;
         return copy;
     }
 

@@ -70,6 +70,7 @@ public final class Kv<V> {
 
     /** The blocking version. */
     public BlockingKv<V> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingKv<>(this);
     }
 

@@ -52,6 +52,7 @@ public final class PubSub<T> {
 
     /** The blocking version. */
     public BlockingPubSub<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingPubSub<>(this);
     }
 

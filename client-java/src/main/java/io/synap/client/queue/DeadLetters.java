@@ -43,6 +43,7 @@ public final class DeadLetters<T> {
 
     /** The blocking version. */
     public BlockingDeadLetters<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingDeadLetters<>(this);
     }
 

@@ -149,6 +149,16 @@ final class InHand<T> {
         return Optional.ofNullable(inFlight.get(delivery.messageId())).filter(item -> item.delivery.equals(delivery));
     }
 
+    /** Finds the message whose handler has got the delivery with this receipt, {@code messageId-deliveryNumber}. */
+    synchronized Optional<Held<T>> findRunning(String receipt) {
+        int end = receipt.indexOf('-');
+        // The server has accepted the receipt, so it starts with a number.
+        long messageId = Long.parseLong(end < 0 ? receipt : receipt.substring(0, end));
+        return Optional.ofNullable(inFlight.get(messageId))
+                .filter(item -> item.state == Held.State.RUNNING
+                        && (end < 0 || item.delivery.receipt().equals(receipt)));
+    }
+
     /** Marks the message as processed; returns the receipt for the ack. */
     synchronized String markProcessed(Held<T> item) {
         item.state = Held.State.DONE;

@@ -7,6 +7,7 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
+import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Utf8Text;
 import io.synap.client.work.Batches;
@@ -34,7 +35,7 @@ import java.util.function.Predicate;
  * <p>A {@link Held} is an in-flight message, and {@link InHand} tracks all of them. A message is "finished" once it was
  * removed there or replaced by a redelivery, and is then skipped.
  */
-final class QueueAcknowledger<T> implements Settling<Held<T>> {
+final class QueueAcknowledger<T> implements Settling<Held<T>>, TransactionParticipant {
     private static final int NANOS_PER_MILLI = 1_000_000;
     private static final Command ACK = Command.inSession("queue.ack");
     private static final Command NACK = Command.inSession("queue.nack");
@@ -114,6 +115,25 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
             }
         }
         acks.addAll(done);
+    }
+
+    /** Forgets the messages that a transaction has settled, so that they are neither extended nor settled again. */
+    @Override
+    public void committed(List<Step> steps) {
+        for (Step step : steps) {
+            List<String> receipts = step.settledReceipts("queue");
+            if (!receipts.isEmpty() && step.arguments().get("queue").text().equals(queue)) {
+                receipts.forEach(receipt -> inFlightTracker.findRunning(receipt).ifPresent(this::forget));
+            }
+        }
+    }
+
+    private void forget(Held<T> item) {
+        if (!inFlightTracker.receipt(item).equals(item.delivery.receipt())) {
+            // The transaction has nacked it, and its next delivery has arrived first. That one needs its own handler.
+            unused(List.of(item));
+        }
+        inFlightTracker.remove(item);
     }
 
     private void enqueue(Ack<T> ack) {

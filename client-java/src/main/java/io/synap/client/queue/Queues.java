@@ -86,6 +86,7 @@ public final class Queues<T> {
 
     /** The blocking version. */
     public BlockingQueues<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingQueues<>(this);
     }
 
@@ -411,6 +412,7 @@ public final class Queues<T> {
 
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
+        caller.ensureNoTransaction("a worker");
         return WorkerSetup.of(
                 new QueueWorkerDependencies(caller, executor),
                 ClientQueueArgumentChecks.requireNonEmpty("queue", queue),

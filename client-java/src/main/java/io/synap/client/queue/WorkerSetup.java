@@ -190,6 +190,7 @@ public final class WorkerSetup<T> {
                 .withBeat(lease.dividedBy(RENEWAL_CHECKS_PER_LEASE), leaseMax);
         Handler<Delivery<T>> observed = ObservedHandler.of(
                 workerDependencies.caller(), queue, Delivery::headers, handler.apply(inFlightTracker));
+        Runnable delist = workerDependencies.caller().enlist(acknowledger);
         Worker work = Work.start(
                 new WorkerDeliverySource<>(
                         workerDependencies,
@@ -204,6 +205,7 @@ public final class WorkerSetup<T> {
                 workerDependencies.executor(),
                 new QueueListenerAdapter(listener));
         workerDependencies.caller().transport().keepJvmAlive(work.ended());
+        var unused = work.ended().whenComplete((done, failure) -> delist.run());
         return new QueueWorker(work, inFlightTracker);
     }
 

@@ -7,6 +7,7 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
 import io.synap.client.work.ObservedHandler;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If a partition has no committed offset and starts at its end, that position is resolved to a "start offset", which
  * is committed before processing begins. An "abandoned" processor does not commit its event in progress.
  */
-final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
+final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner, TransactionParticipant {
     private static final System.Logger LOG = System.getLogger(Worker.class.getName());
     private static final Duration BACKOFF_MIN = Duration.ofMillis(100);
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(5);
@@ -94,6 +96,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     static <T> Worker start(OrderedWorkerBuilder<T> options, Handler.OfOne<? super RoomEvent<T>> handler) {
         ExclusiveGroupWorker<T> worker = new ExclusiveGroupWorker<>(options, handler);
+        Runnable delist = options.groups.caller().enlist(worker);
+        var unused = worker.ended.whenComplete((done, failure) -> delist.run());
         OwnThreads.start("synap-ordered-worker", worker::run);
         options.groups.caller().transport().keepJvmAlive(worker.ended);
         return worker;
@@ -428,6 +432,13 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     void onEventHandled(int partition, long nextOffset) {
         handledCount.increment();
         committer.markProcessed(partition, nextOffset);
+    }
+
+    @Override
+    public Optional<OffsetCommit> offsetCommit(Object event) {
+        return allProcessors().stream()
+                .flatMap(processor -> processor.offsetCommit(event, options.group, committer).stream())
+                .findFirst();
     }
 
     void onHandlerFailed(RoomEvent<?> event, Throwable failure) {

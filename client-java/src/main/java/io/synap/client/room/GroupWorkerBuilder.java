@@ -128,17 +128,20 @@ public final class GroupWorkerBuilder<T> {
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(3), extendMax);
         options = batch == 1 ? options : options.withBatches(batch, wait);
+        SharedGroupAcknowledger<T> acknowledger = new SharedGroupAcknowledger<>(group, lease, listener);
+        Runnable delist = caller.enlist(acknowledger);
         Worker worker = Work.start(
                 group.consume(
                         consumer,
                         Optional.of(lease),
                         (unreadable, reason) -> listener.handlerFailed(List.of(unreadable), reason)),
-                ObservedHandler.of(caller, room, delivery -> delivery.event().headers(), handler),
-                new SharedGroupAcknowledger<>(group, lease, listener),
+                ObservedHandler.of(caller, room, delivery -> delivery.event().headers(), acknowledger.tracking(handler)),
+                acknowledger,
                 options,
                 executor,
                 listener);
         caller.transport().keepJvmAlive(worker.ended());
+        var unused = worker.ended().whenComplete((done, failure) -> delist.run());
         return worker;
     }
 }

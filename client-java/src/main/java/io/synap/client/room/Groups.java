@@ -44,6 +44,7 @@ public final class Groups {
 
     /** The blocking version. */
     public BlockingGroups blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingGroups(this);
     }
 

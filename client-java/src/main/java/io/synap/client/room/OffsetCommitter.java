@@ -2,14 +2,21 @@ package io.synap.client.room;
 
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.RejectedException;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.TransactionParticipant.Step;
+import io.synap.client.wire.Arguments;
+import io.synap.protocol.error.ErrorCode;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +43,11 @@ final class OffsetCommitter {
     private final Map<Integer, Long> ownershipEpochs = new HashMap<>();
     /** The partitions whose start offset is not committed yet. */
     private final Set<Integer> uncommittedStarts = new HashSet<>();
+
+    /** The partitions whose offset a transaction is committing. Another commit could move the offset back. */
+    private final Set<Integer> inTransaction = new HashSet<>();
+    /** The partitions of the commit that is in flight. */
+    private Set<Integer> sentPartitions = Set.of();
 
     private long lastOwnershipEpoch;
 
@@ -109,7 +121,7 @@ final class OffsetCommitter {
      */
     void markProcessed(int partition, long nextOffset) {
         synchronized (this) {
-            if (!ownershipEpochs.containsKey(partition)) {
+            if (!ownershipEpochs.containsKey(partition) || Objects.equals(committed.get(partition), nextOffset)) {
                 return;
             }
             pendingOffsets.merge(partition, nextOffset, Math::max);
@@ -124,14 +136,16 @@ final class OffsetCommitter {
         Map<Integer, Long> epochsAtSend;
         synchronized (this) {
             assignment = currentAssignment;
-            if (committing || pendingOffsets.isEmpty() || assignment == null) {
+            if (committing || inTransaction.containsAll(pendingOffsets.keySet()) || assignment == null) {
                 return;
             }
             committing = true;
             commitFuture = nextCommitFuture;
             nextCommitFuture = new CompletableFuture<>();
-            offsets = Map.copyOf(pendingOffsets);
-            pendingOffsets.clear();
+            offsets = new HashMap<>(pendingOffsets);
+            offsets.keySet().removeAll(inTransaction);
+            pendingOffsets.keySet().retainAll(inTransaction);
+            sentPartitions = offsets.keySet();
             epochsAtSend = Map.copyOf(ownershipEpochs);
         }
         CompletionStage<Void> response = groups.commit(assignment, offsets);
@@ -147,6 +161,7 @@ final class OffsetCommitter {
         boolean hasPending;
         synchronized (this) {
             committing = false;
+            sentPartitions = Set.of();
             finishedCommit = commitFuture;
             offsets.forEach((partition, offset) -> {
                 Long epoch = ownershipEpochs.get(partition);
@@ -171,12 +186,58 @@ final class OffsetCommitter {
         }
     }
 
+    /** Sends a transaction with two more steps: the partition's offset is still the known one, and its commit. */
+    CompletionStage<?> commitInTransaction(
+            String group, int partition, long nextOffset, Function<List<Step>, CompletionStage<?>> send) {
+        Long known;
+        Long epoch;
+        synchronized (this) {
+            if (sentPartitions.contains(partition)) {
+                return commitFuture.thenComposeAsync(
+                        done -> commitInTransaction(group, partition, nextOffset, send), OwnThreads.BACKGROUND);
+            }
+            inTransaction.add(partition);
+            known = committed.get(partition);
+            epoch = ownershipEpochs.get(partition);
+        }
+        Arguments place = Arguments.none().text("group_id", group).integer("partition_id", partition);
+        OptionalLong expected = known == null ? OptionalLong.empty() : OptionalLong.of(known);
+        return send.apply(List.of(
+                        new Step(Step.REQUIRE, place.copy().integerOrNull("committed_offset", expected)),
+                        new Step("group.commit", place.integer("offset", nextOffset))))
+                .whenComplete((done, failure) -> onTransactionEnded(partition, epoch, nextOffset, failure));
+    }
+
+    private synchronized void onTransactionEnded(
+            int partition, @Nullable Long epoch, long nextOffset, @Nullable Throwable failure) {
+        inTransaction.remove(partition);
+        if (!Objects.equals(epoch, ownershipEpochs.get(partition))) {
+            return;
+        }
+        if (failure == null) {
+            committed.put(partition, nextOffset);
+        }
+        if (failure == null || makesOffsetUnknown(failure)) {
+            pendingOffsets.remove(partition);
+        }
+    }
+
+    /** Whether the worker must read the committed offset again after this failure of a transaction. */
+    static boolean makesOffsetUnknown(Throwable failure) {
+        if (!(Caller.cause(failure) instanceof SynapClientException error)) {
+            return true;
+        }
+        return error.failedCondition()
+                .map(condition -> condition.type().equals("committed_offset"))
+                .orElse(error.kind() == ErrorCode.Kind.INDETERMINATE || error.kind() == ErrorCode.Kind.FAULT);
+    }
+
     /**
      * Completes when the commit that covers everything processed so far has succeeded or failed. Later offsets do not
      * delay it.
      */
     synchronized CompletionStage<Void> commitCompletion() {
-        return (pendingOffsets.isEmpty() || currentAssignment == null ? commitFuture : nextCommitFuture)
-                .minimalCompletionStage();
+        boolean hasNext = currentAssignment != null && !inTransaction.containsAll(pendingOffsets.keySet());
+        return (hasNext ? nextCommitFuture : commitFuture).minimalCompletionStage();
     }
 }

@@ -2,13 +2,17 @@ package io.synap.client.room;
 
 import io.synap.client.callback.MonitorCondition;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.TransactionParticipant.OffsetCommit;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
+import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +47,11 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** The thread that is processing an event, including its retries; null between events. */
     private @Nullable Thread handlerThread;
+
+    /** The event that is in the handler; null between attempts. */
+    private @Nullable RoomEvent<T> runningEvent;
+    /** The offset that a transaction of the handler has committed last. */
+    private long transactionOffset = -1;
 
     /** Whether further events and retries are suppressed. Set by {@link #stop} and {@link #abort}. */
     private boolean stopped;
@@ -150,7 +159,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             }
             worker.onHandlerFailed(event, failure);
             // Skips the event: its offset is committed as if it had succeeded.
-            if (failure instanceof PermanentFailureException || attempt >= attemptsMax) {
+            if (failure instanceof PermanentFailureException || isCommitted(raw) || attempt >= attemptsMax) {
                 backoff.reset();
                 return true;
             }
@@ -169,14 +178,53 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 if (!worker.owns(partition)) {
                     return new NotOwnedException();
                 }
+                setRunningEvent(event);
                 var unused = handler.handle(List.of(event));
             } finally {
+                setRunningEvent(null);
                 worker.releaseHandlerPermit();
             }
             return null;
         } catch (Throwable e) {
             // Any exception, even an interrupt, leads to a retry unless the processor is stopped.
             return e;
+        }
+    }
+
+    private synchronized void setRunningEvent(@Nullable RoomEvent<T> event) {
+        runningEvent = event;
+    }
+
+    private synchronized boolean isCommitted(RoomEvent<?> event) {
+        return transactionOffset > event.offset();
+    }
+
+    /** Returns empty unless the handler has this event. */
+    @SuppressWarnings("ReferenceEquality") // the worker of another group has an equal event
+    synchronized Optional<OffsetCommit> offsetCommit(Object candidate, String group, OffsetCommitter committer) {
+        RoomEvent<T> event = runningEvent;
+        if (event == null || event != candidate) {
+            return Optional.empty();
+        }
+        return Optional.of(send -> {
+            if (isAbandoned() || isCommitted(event)) {
+                return CompletableFuture.failedStage(SynapClientException.ofServer(
+                        ErrorCode.STALE_GENERATION.name(), "the event is committed, or another handler has it"));
+            }
+            return committer
+                    .commitInTransaction(group, partition, event.offset() + 1, send)
+                    .whenComplete((done, failure) -> onTransactionEnded(event, failure));
+        });
+    }
+
+    private void onTransactionEnded(RoomEvent<T> event, @Nullable Throwable failure) {
+        if (failure == null) {
+            synchronized (this) {
+                transactionOffset = event.offset() + 1;
+            }
+        } else if (OffsetCommitter.makesOffsetUnknown(failure)) {
+            abandon();
+            abort(new NotOwnedException());
         }
     }
 

@@ -55,6 +55,7 @@ public final class Rooms<T> {
 
     /** The blocking version. */
     public BlockingRooms<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingRooms<>(this);
     }
 
@@ -87,11 +88,13 @@ public final class Rooms<T> {
 
     /** Returns a builder for a worker of a shared group. */
     public GroupWorkerBuilder<T> worker(String room, String group) {
+        caller.ensureNoTransaction("a worker");
         return new GroupWorkerBuilder<>(caller, executor, room, group(room, group));
     }
 
     /** Returns a builder for a worker of an exclusive group, which processes the events of each partition in order. */
     public OrderedWorkerBuilder<T> orderedWorker(String group) {
+        caller.ensureNoTransaction("a worker");
         return new OrderedWorkerBuilder<>(
                 new Groups(caller),
                 new Rooms<>(caller, executor, Codec.bytes()),

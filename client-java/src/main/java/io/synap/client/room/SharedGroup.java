@@ -61,6 +61,7 @@ public final class SharedGroup<T> {
 
     /** The blocking version. */
     public BlockingSharedGroup<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingSharedGroup<>(this);
     }
 
@@ -211,6 +212,12 @@ public final class SharedGroup<T> {
             }
         };
         return new PullPublisher<>(caller.transport()::keepJvmAlive, executor, source, PULL_MAX);
+    }
+
+    /** Whether a command with these arguments is about this group. */
+    boolean isNamedBy(Arguments arguments) {
+        return arguments.get("room").equals(groupArguments.get("room"))
+                && arguments.get("group").equals(groupArguments.get("group"));
     }
 
     static <T> List<String> receipts(Collection<GroupDelivery<T>> deliveries) {

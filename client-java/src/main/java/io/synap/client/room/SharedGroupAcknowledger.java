@@ -4,16 +4,20 @@ import io.synap.client.callback.HandlerErrorText;
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.work.Batches;
+import io.synap.client.work.Handler;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Settling;
 import io.synap.client.work.WorkerListener;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Acks and nacks the events of a shared group's worker. Thread-safe. */
-final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
+final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>>, TransactionParticipant {
     private static final int BATCH_MAX = 500;
     private static final int IN_FLIGHT_MAX = 2;
 
@@ -27,6 +31,8 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
     private final Batches<Failed<T>> failures;
     private final Batches<GroupDelivery<T>> releases;
     private final Batches<GroupDelivery<T>> extensions;
+    /** By the receipt of each event in a handler: whether a transaction has settled it. */
+    private final Map<String, Boolean> running = new ConcurrentHashMap<>();
 
     SharedGroupAcknowledger(SharedGroup<T> group, Duration lease, WorkerListener listener) {
         this.group = group;
@@ -38,19 +44,45 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
         this.extensions = new Batches<>(BATCH_MAX, IN_FLIGHT_MAX, OwnThreads.BACKGROUND, this::extend);
     }
 
+    /** Returns a handler whose transactions can settle its events. */
+    Handler<GroupDelivery<T>> tracking(Handler<GroupDelivery<T>> handler) {
+        return items -> {
+            items.forEach(each -> running.put(each.receipt(), false));
+            return handler.handle(items);
+        };
+    }
+
+    @Override
+    public void committed(List<Step> steps) {
+        for (Step step : steps) {
+            List<String> receipts = step.settledReceipts("stream");
+            if (!receipts.isEmpty() && group.isNamedBy(step.arguments())) {
+                receipts.forEach(receipt -> running.replace(receipt, true));
+            }
+        }
+    }
+
+    /** Forgets events whose handler has ended, and returns those that no transaction has settled. */
+    private List<GroupDelivery<T>> unsettled(List<GroupDelivery<T>> items) {
+        return items.stream()
+                .filter(each -> !Boolean.TRUE.equals(running.remove(each.receipt())))
+                .toList();
+    }
+
     @Override
     public void succeeded(List<GroupDelivery<T>> items) {
-        acks.addAll(items);
+        acks.addAll(unsettled(items));
     }
 
     @Override
     public void failed(List<GroupDelivery<T>> items, Throwable reason) {
-        failures.addAll(items.stream().map(each -> new Failed<>(each, reason)).toList());
+        failures.addAll(
+                unsettled(items).stream().map(each -> new Failed<>(each, reason)).toList());
     }
 
     @Override
     public void unused(List<GroupDelivery<T>> items) {
-        releases.addAll(items);
+        releases.addAll(unsettled(items));
     }
 
     @Override

@@ -36,6 +36,7 @@ public final class Topics<T> {
 
     /** The blocking version. */
     public BlockingTopics<T> blocking() {
+        caller.ensureNoTransaction("a blocking call");
         return new BlockingTopics<>(this);
     }
 

@@ -69,6 +69,8 @@ public final class Call<T> extends ResponseFuture<T> {
     private @Nullable Abandonment<T> abandonment;
     /** An undo that receives the raw response instead of the decoded result. Set before the call is sent. */
     private @Nullable Undo<Value> rawUndo;
+    /** Whether it is a step of a transaction that is not sent yet. Only the thread that builds one relies on it. */
+    private boolean awaitsCommit;
 
     /**
      * Creates a call that does not long-poll.
@@ -134,6 +136,15 @@ public final class Call<T> extends ResponseFuture<T> {
 
     void setDurability(Durability required) {
         durability = required;
+    }
+
+    /** Set while the call is a step of a transaction that is not sent yet, so that waiting for it fails. */
+    public void setAwaitsCommit(boolean awaits) {
+        awaitsCommit = awaits;
+    }
+
+    boolean awaitsCommit() {
+        return awaitsCommit;
     }
 
     void setUndo(Transport transport, Undo<T> undo) {

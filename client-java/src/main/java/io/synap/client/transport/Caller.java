@@ -7,11 +7,14 @@ import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -31,12 +34,20 @@ public final class Caller {
     private final Duration deadline;
     private final List<CallObserver> observers;
     private final Durability durability;
+    /** Shared by all copies. */
+    private final Set<TransactionParticipant> participants;
 
     public Caller(Transport transport, Duration deadline, List<CallObserver> observers) {
-        this(transport, deadline, GuardedObserver.all(observers), Durability.CONFIGURED);
+        this(transport, deadline, GuardedObserver.all(observers), Durability.CONFIGURED, ConcurrentHashMap.newKeySet());
     }
 
-    private Caller(Transport transport, Duration deadline, List<CallObserver> observers, Durability durability) {
+    private Caller(
+            Transport transport,
+            Duration deadline,
+            List<CallObserver> observers,
+            Durability durability,
+            Set<TransactionParticipant> participants) {
+        this.participants = participants;
         this.transport = transport;
         this.deadline = deadline;
         this.observers = observers;
@@ -59,12 +70,29 @@ public final class Caller {
 
     /** Returns a copy with a different deadline. */
     public Caller within(Duration newDeadline) {
-        return new Caller(transport, newDeadline, observers, durability);
+        return new Caller(transport, newDeadline, observers, durability, participants);
     }
 
     /** Returns a copy with a different write durability. */
     public Caller durable(Durability newDurability) {
-        return new Caller(transport, deadline, observers, newDurability);
+        return new Caller(transport, deadline, observers, newDurability, participants);
+    }
+
+    /** Lets a worker take part in the transactions of this client, until the result is run. */
+    public Runnable enlist(TransactionParticipant worker) {
+        participants.add(worker);
+        return () -> participants.remove(worker);
+    }
+
+    public Collection<TransactionParticipant> participants() {
+        return participants;
+    }
+
+    /** @throws IllegalStateException if the calls are steps of a transaction, for which nobody may wait */
+    public void ensureNoTransaction(String what) {
+        if (transport.defersCalls()) {
+            throw new IllegalStateException(what + " cannot be part of a transaction");
+        }
     }
 
     public <T> CompletionStage<T> call(Command command, Arguments arguments, Call.Decoder<T> decoder) {

@@ -36,6 +36,9 @@ class ResponseFuture<T> extends CompletableFuture<T> {
     }
 
     static void ensureMayWait(CompletableFuture<?> awaited) {
+        if (awaited instanceof Call<?> call && call.awaitsCommit()) {
+            throw new IllegalStateException("a step has its result only after the commit of its transaction");
+        }
         if (Thread.currentThread() instanceof AnswerThread && !awaited.isDone()) {
             throw SynapClientException.of(ClientFault.WOULD_BLOCK);
         }

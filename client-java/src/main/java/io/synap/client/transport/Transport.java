@@ -45,6 +45,11 @@ public interface Transport extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** Whether it keeps calls until a transaction is committed, so that nobody may wait for one. */
+    default boolean defersCalls() {
+        return false;
+    }
+
     /** Whether calls can be sent right now. */
     boolean isConnected();
 

@@ -4,6 +4,7 @@ import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.util.Collection;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * A command's named arguments. Each one is encoded as a protobuf name-value entry when it is added, and each name may
@@ -35,6 +36,15 @@ public final class Arguments {
         writeEntryHeader(name, 1 + WireWriter.varintBytes(zigzag));
         out.octet(ProtobufTags.INTEGER);
         out.varint(zigzag);
+        return this;
+    }
+
+    /** Adds an integer, or an explicit null. */
+    public Arguments integerOrNull(String name, OptionalLong value) {
+        if (value.isPresent()) {
+            return integer(name, value.getAsLong());
+        }
+        writeEntryHeader(name, 0);
         return this;
     }
 
