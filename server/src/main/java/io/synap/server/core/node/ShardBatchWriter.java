@@ -83,6 +83,11 @@ public final class ShardBatchWriter {
         idempotencyStamper.checkSessionCapacity(shards, access);
     }
 
+    /** @throws SynapException LIMIT_REACHED if the log record of the current transaction cannot take these operations */
+    public void requireRecordCapacity(int operations, long bytes) {
+        access.transaction().requireRecordCapacity(operations, bytes);
+    }
+
     /** Prepares the operations, and checks that memory and disk have space for them. */
     public void admit(OperationBatch batch) {
         prepareOperations(batch);
@@ -148,10 +153,6 @@ public final class ShardBatchWriter {
     void applyAll(OperationBatch batch, boolean isMemoryStable) {
         node.requireWritableRole();
         access.requireShardsServed(batch.shards());
-        if (access.transaction.dryRun != null) {
-            // A dry run only checks limits, so it aborts the command before any change.
-            throw access.transaction.dryRun.abortException();
-        }
         for (int i = 0; i < batch.count(); i++) {
             access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }

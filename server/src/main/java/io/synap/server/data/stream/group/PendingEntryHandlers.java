@@ -138,7 +138,7 @@ public final class PendingEntryHandlers {
             // The two zeros mean no count limit and no rate limit.
             OperationOutcome outcome =
                     deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
-            OperationOutcomes.writeItems(call.out(), "offset", offsetTexts, OperationOutcomes.checked(outcome));
+            OperationOutcomes.writeItems(call, "offset", offsetTexts, OperationOutcomes.checked(outcome));
             return;
         }
         if (fields.flag(SharedGroupDescriptors.RESUME)) {
@@ -155,7 +155,9 @@ public final class PendingEntryHandlers {
         adapter.requireLogCapacity(FILTER_LOG_BYTES);
         OperationOutcomes.checked(
                 deadLetters.redrive(adapter.room(), adapter.group, readFilter(fields), limit, (int) rate));
-        redriveListener.onRedriveStarted(requester, Bytes.of(adapter.room()), Bytes.of(adapter.group));
+        Bytes room = Bytes.of(adapter.room());
+        Bytes group = Bytes.of(adapter.group);
+        adapter.groupService().access().onCommit(() -> redriveListener.onRedriveStarted(requester, room, group));
         writeRedriveState(call.out());
     }
 
