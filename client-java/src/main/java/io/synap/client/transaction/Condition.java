@@ -10,6 +10,7 @@ import java.util.OptionalLong;
  * A condition of a {@link Transaction}. It sees the writes of earlier steps. Immutable.
  *
  * {@snippet :
+ * Transaction transaction = client.transaction();
  * transaction.require(Condition.key("seat:7").isAbsent());
  * transaction.require(Condition.field("account:ada", "balance").isAtLeast(30));
  * }
