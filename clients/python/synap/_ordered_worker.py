@@ -27,8 +27,9 @@ from .worker import HUNG_HANDLERS_MAX, Worker
 class OffsetCommit:
     """Commits the offset after an event in the transaction of its handler."""
 
-    def __init__(self, group: str, partition: _Partition, event: Event, changed: Condition) -> None:
-        self._group, self._partition, self._offset, self._changed = group, partition, event.offset + 1, changed
+    def __init__(self, worker: "OrderedWorker", partition: _Partition, event: Event) -> None:
+        self._worker, self._partition, self._offset = worker, partition, event.offset + 1
+        self._changed = worker._changed
 
     def run(self, send: Callable[[list[Fields]], T]) -> T:
         """Sends the transaction with two more steps: the offset is still the known one, and its commit."""
@@ -38,10 +39,14 @@ class OffsetCommit:
             if partition.is_abandoned or (partition.committed or 0) >= self._offset:
                 raise RejectedError("STALE_GENERATION", "the event is committed, or another handler has it")
             partition.is_committing = True
-        place = {"group_id": self._group, "partition_id": partition.id}
+        place = {"group_id": self._worker._name, "partition_id": partition.id}
+        member = {
+            "member_id": self._worker._member["member_id"],
+            "generation": self._worker._place.get("generation", 0),
+        }
         guard = {"command": "transaction.require", "payload": {**place, "committed_offset": partition.committed}}
         try:
-            result = send([guard, {"command": "group.commit", "payload": {**place, "offset": self._offset}}])
+            result = send([guard, {"command": "group.commit", "payload": {**place, **member, "offset": self._offset}}])
             partition.committed = partition.next = self._offset
             return result
         except BaseException as error:
@@ -85,7 +90,7 @@ class OrderedWorker(Worker):
     def _offset_commit(self, event: Event) -> OffsetCommit | None:
         """Returns None unless a handler of this worker has the event."""
         partition = next((each for each in self._partitions if each.event is event), None)
-        return OffsetCommit(self._name, partition, event, self._changed) if partition else None
+        return OffsetCommit(self, partition, event) if partition else None
 
     def _work(self) -> None:
         failures = 0

@@ -158,6 +158,19 @@ class WorkerTransactionTest(ClientTest):
             tx.lists.add_last(f"{self.name}:seen", str(event.data))
             tx.commit_offset(event)
 
+    def test_offset_of_a_group_without_members_is_guarded(self) -> None:
+        self.prepare_group(2)
+
+        def advance() -> None:
+            with self.client.transaction() as tx:
+                tx.require_committed_offset(self.name, 0, None)
+                tx.groups.commit(self.name, {0: 1})
+
+        advance()
+        with self.assertRaises(TransactionAbortedError) as caught:
+            advance()
+        self.assertEqual(caught.exception.condition.committed_offset, 1)
+
     def test_ordered_worker_mixes_its_commits_with_those_of_transactions(self) -> None:
         self.prepare_group(60)
 
@@ -180,9 +193,12 @@ class WorkerTransactionTest(ClientTest):
             overtaken.wait(LIMIT)
             self.record(event)
 
-        with self.client.groups.ordered_worker(self.name, handle):
+        with self.client.groups.ordered_worker(self.name, handle, member="a"):
             started.get(timeout=LIMIT)
-            self.client.groups.commit(self.name, {0: 2})
+            generation = self.client.command("group.offsets", group=self.name)["generation"]
+            self.client.command(
+                "group.commit", group=self.name, member_id="a", generation=generation, partition_id=0, offset=2
+            )
             overtaken.set()
             until(lambda: self.client.groups.committed_offset(self.name, 0) == 4)
         self.assertEqual(self.client.lists.range(f"{self.name}:seen"), ["2", "3"])

@@ -84,7 +84,7 @@ export class Groups {
     if (!result.success) throw new SynapError(result.code, result.error);
   }
 
-  /** Commits the next offset to read for partitions of an exclusive group, whichever member owns them. */
+  /** Commits the next offset to read for partitions of an exclusive group that has no members. */
   async commit(group: string, offsets: Record<number, number>, call?: CommandOptions): Promise<void> {
     const listed = Object.entries(offsets).map(([partition, offset]) => ({ partition_id: Number(partition), offset }));
     await this.#synap.command('group.commit', { group, offsets: listed }, call);

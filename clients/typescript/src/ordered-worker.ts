@@ -87,9 +87,10 @@ export class OrderedWorker<T> extends WorkerLoop {
         throw new SynapError('STALE_GENERATION', 'the event is committed, or another handler has it');
       }
       const guard = { command: REQUIRE, payload: { ...place, committed_offset: reader.committed } };
+      const member = { member_id: this.#names.member_id, generation: this.#assignment?.generation };
       return committing([reader], async () => {
         try {
-          const result = await send([guard, { command: 'group.commit', payload: { ...place, offset } }]);
+          const result = await send([guard, { command: 'group.commit', payload: { ...place, ...member, offset } }]);
           reader.committed = reader.next = offset;
           return result;
         } catch (error) {
@@ -288,8 +289,8 @@ function committing<R>(readers: Reader[], commit: () => Promise<R>): Promise<R> 
   return result;
 }
 
-/** Whether the worker must read the committed offset again after this failure of a transaction. */
+/** Whether the worker must read its assignment and the committed offset again after this failure of a transaction. */
 function makesOffsetUnknown(error: unknown): boolean {
   if (error instanceof TransactionAbortedError) return error.condition.type === 'committed_offset';
-  return error instanceof SynapError && error.outcomeUnknown;
+  return error instanceof SynapError && (error.outcomeUnknown || /^(STALE_GENERATION|MEMBER_NOT_FOUND)$/.test(error.code));
 }

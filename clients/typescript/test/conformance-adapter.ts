@@ -188,8 +188,17 @@ function startWorker(synap: Synap, request: Request): void {
     return;
   }
   const worker = request.queue
-    ? synap.queues.worker(request.queue, (each) => handle(each.text(), each.receipt, (tx) => tx.queues.ack(each)), options)
-    : synap.groups.worker(request.room, request.group, (each) => handle(textOf(each), each.receipt, (tx) => tx.groups.ack(each)), options);
+    ? synap.queues.worker(
+        request.queue,
+        (each) => handle(each.text(), each.receipt, (tx) => tx.queues.ack(each)),
+        options,
+      )
+    : synap.groups.worker(
+        request.room,
+        request.group,
+        (each) => handle(textOf(each), each.receipt, (tx) => tx.groups.ack(each)),
+        options,
+      );
   resources.set(source, worker);
 }
 

@@ -134,6 +134,14 @@ async function orderedGroup(synap: Synap, events: number) {
   };
 }
 
+test('the offset of a group without members is guarded', async () => {
+  const synap = client();
+  const { group } = await orderedGroup(synap, 2);
+  const advance = () => synap.transaction((tx) => [tx.requireCommittedOffset(group, 0, null), tx.groups.commit(group, { 0: 1 })]);
+  await advance();
+  expect(await failure(advance())).toMatchObject({ condition: { type: 'committed_offset', committedOffset: 1 } });
+});
+
 test('an ordered worker mixes its commits with those of transactions', async () => {
   const synap = client();
   const { group, record, seenAtTheEnd } = await orderedGroup(synap, 60);
@@ -148,9 +156,10 @@ test('an ordered worker skips the events that another member has committed', asy
     started.open();
     await overtaken.opened;
     await record(event);
-  });
+  }, { member: 'a' });
   await started.opened;
-  await synap.groups.commit(group, { 0: 2 });
+  const { generation } = await synap.command<{ generation: number }>('group.offsets', { group });
+  await synap.command('group.commit', { group, member_id: 'a', generation, partition_id: 0, offset: 2 });
   overtaken.open();
   expect(await seenAtTheEnd()).toEqual([2, 3]);
 });

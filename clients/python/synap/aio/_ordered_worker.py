@@ -50,8 +50,9 @@ class _Partition:
 class AsyncOffsetCommit:
     """Commits the offset after an event in the transaction of its handler."""
 
-    def __init__(self, group: str, partition: _Partition, event: Event, changed: AsyncCondition) -> None:
-        self._group, self._partition, self._offset, self._changed = group, partition, event.offset + 1, changed
+    def __init__(self, worker: "AsyncOrderedWorker", partition: _Partition, event: Event) -> None:
+        self._worker, self._partition, self._offset = worker, partition, event.offset + 1
+        self._changed = worker._changed
 
     async def run(self, send: Callable[[list[Fields]], Coroutine[Any, Any, T]]) -> T:
         """Sends the transaction with two more steps: the offset is still the known one, and its commit."""
@@ -61,10 +62,16 @@ class AsyncOffsetCommit:
             if partition.is_abandoned or (partition.committed or 0) >= self._offset:
                 raise RejectedError("STALE_GENERATION", "the event is committed, or another handler has it")
             partition.is_committing = True
-        place = {"group_id": self._group, "partition_id": partition.id}
+        place = {"group_id": self._worker._name, "partition_id": partition.id}
+        member = {
+            "member_id": self._worker._member["member_id"],
+            "generation": self._worker._place.get("generation", 0),
+        }
         guard = {"command": "transaction.require", "payload": {**place, "committed_offset": partition.committed}}
         try:
-            result = await send([guard, {"command": "group.commit", "payload": {**place, "offset": self._offset}}])
+            result = await send(
+                [guard, {"command": "group.commit", "payload": {**place, **member, "offset": self._offset}}]
+            )
             partition.committed = partition.next = self._offset
             return result
         except BaseException as error:
@@ -79,9 +86,11 @@ class AsyncOffsetCommit:
 
 
 def _makes_offset_unknown(error: BaseException) -> bool:
-    """Whether the worker must read the committed offset again after this failure of a transaction."""
+    """Whether the worker must read its assignment and the committed offset again after this failure of a transaction."""
     if isinstance(error, TransactionAbortedError):
         return error.condition.type == "committed_offset"
+    if isinstance(error, RejectedError):
+        return error.code in ("STALE_GENERATION", "MEMBER_NOT_FOUND")
     return isinstance(error, IndeterminateError | ServerFaultError) or not isinstance(error, SynapError | ValueError)
 
 
@@ -115,7 +124,7 @@ class AsyncOrderedWorker(AsyncWorker):
     def _offset_commit(self, event: Event) -> AsyncOffsetCommit | None:
         """Returns None unless a handler of this worker has the event."""
         partition = next((each for each in self._partitions if each.event is event), None)
-        return AsyncOffsetCommit(self._name, partition, event, self._changed) if partition else None
+        return AsyncOffsetCommit(self, partition, event) if partition else None
 
     async def _work(self) -> None:
         failures = 0

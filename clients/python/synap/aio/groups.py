@@ -38,7 +38,7 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
         )
 
     async def commit(self, group: str, offsets: Mapping[int, int]) -> None:
-        """Commits the next offset to read for partitions of an exclusive group, whichever member owns them."""
+        """Commits the next offset to read for partitions of an exclusive group that has no members."""
         listed = [{"partition_id": partition, "offset": offset} for partition, offset in offsets.items()]
         await self._call("group.commit", group=group, offsets=listed)
 

@@ -437,7 +437,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner, Tr
     @Override
     public Optional<OffsetCommit> offsetCommit(Object event) {
         return allProcessors().stream()
-                .flatMap(processor -> processor.offsetCommit(event, options.group, committer).stream())
+                .flatMap(processor -> processor.offsetCommit(event, committer).stream())
                 .findFirst();
     }
 

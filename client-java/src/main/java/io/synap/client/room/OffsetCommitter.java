@@ -188,23 +188,33 @@ final class OffsetCommitter {
 
     /** Sends a transaction with two more steps: the partition's offset is still the known one, and its commit. */
     CompletionStage<?> commitInTransaction(
-            String group, int partition, long nextOffset, Function<List<Step>, CompletionStage<?>> send) {
+            int partition, long nextOffset, Function<List<Step>, CompletionStage<?>> send) {
+        Assignment assignment;
         Long known;
         Long epoch;
         synchronized (this) {
             if (sentPartitions.contains(partition)) {
                 return commitFuture.thenComposeAsync(
-                        done -> commitInTransaction(group, partition, nextOffset, send), OwnThreads.BACKGROUND);
+                        done -> commitInTransaction(partition, nextOffset, send), OwnThreads.BACKGROUND);
+            }
+            assignment = currentAssignment;
+            if (assignment == null) {
+                return CompletableFuture.failedStage(
+                        SynapClientException.ofServer(ErrorCode.STALE_GENERATION.name(), "the group is rebalancing"));
             }
             inTransaction.add(partition);
             known = committed.get(partition);
             epoch = ownershipEpochs.get(partition);
         }
-        Arguments place = Arguments.none().text("group_id", group).integer("partition_id", partition);
+        Arguments place = Arguments.none().text("group_id", assignment.group()).integer("partition_id", partition);
+        Arguments commit = place.copy()
+                .text("member_id", assignment.member())
+                .integer("generation", assignment.generation())
+                .integer("offset", nextOffset);
         OptionalLong expected = known == null ? OptionalLong.empty() : OptionalLong.of(known);
         return send.apply(List.of(
-                        new Step(Step.REQUIRE, place.copy().integerOrNull("committed_offset", expected)),
-                        new Step("group.commit", place.integer("offset", nextOffset))))
+                        new Step(Step.REQUIRE, place.integerOrNull("committed_offset", expected)),
+                        new Step("group.commit", commit)))
                 .whenComplete((done, failure) -> onTransactionEnded(partition, epoch, nextOffset, failure));
     }
 
@@ -222,9 +232,12 @@ final class OffsetCommitter {
         }
     }
 
-    /** Whether the worker must read the committed offset again after this failure of a transaction. */
+    /** Whether the worker must read its assignment and the offset again after this failure of a transaction. */
     static boolean makesOffsetUnknown(Throwable failure) {
         if (!(Caller.cause(failure) instanceof SynapClientException error)) {
+            return true;
+        }
+        if (error.is(ErrorCode.STALE_GENERATION) || error.is(ErrorCode.MEMBER_NOT_FOUND)) {
             return true;
         }
         return error.failedCondition()

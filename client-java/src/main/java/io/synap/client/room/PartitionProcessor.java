@@ -201,7 +201,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** Returns empty unless the handler has this event. */
     @SuppressWarnings("ReferenceEquality") // the worker of another group has an equal event
-    synchronized Optional<OffsetCommit> offsetCommit(Object candidate, String group, OffsetCommitter committer) {
+    synchronized Optional<OffsetCommit> offsetCommit(Object candidate, OffsetCommitter committer) {
         RoomEvent<T> event = runningEvent;
         if (event == null || event != candidate) {
             return Optional.empty();
@@ -212,7 +212,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                         ErrorCode.STALE_GENERATION.name(), "the event is committed, or another handler has it"));
             }
             return committer
-                    .commitInTransaction(group, partition, event.offset() + 1, send)
+                    .commitInTransaction(partition, event.offset() + 1, send)
                     .whenComplete((done, failure) -> onTransactionEnded(event, failure));
         });
     }
