@@ -239,7 +239,7 @@ class Calls:
             self._remove(call)
             if call.name == "transaction.run" and call.result["success"]:
                 for listener in self.commit_listeners:
-                    listener(call.payload["commands"])
+                    listener(call.payload.get("commands", []))
             if call.done:
                 self._restore(call)
             else:

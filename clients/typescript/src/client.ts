@@ -73,7 +73,7 @@ export class SynapCore {
     const result = this.#calls.run(name, args, options) as Promise<T>;
     if (name !== 'transaction.run') return result;
     return result.then((reply) => {
-      const { commands } = args as { commands: Step[] };
+      const { commands = [] } = args as { commands?: Step[] };
       if ((reply as { success: boolean }).success) for (const worker of this.workers) worker.committed?.(commands);
       return reply;
     });

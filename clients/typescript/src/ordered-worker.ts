@@ -292,5 +292,7 @@ function committing<R>(readers: Reader[], commit: () => Promise<R>): Promise<R> 
 /** Whether the worker must read its assignment and the committed offset again after this failure of a transaction. */
 function makesOffsetUnknown(error: unknown): boolean {
   if (error instanceof TransactionAbortedError) return error.condition.type === 'committed_offset';
-  return error instanceof SynapError && (error.outcomeUnknown || /^(STALE_GENERATION|MEMBER_NOT_FOUND)$/.test(error.code));
+  return (
+    error instanceof SynapError && (error.outcomeUnknown || /^(STALE_GENERATION|MEMBER_NOT_FOUND)$/.test(error.code))
+  );
 }

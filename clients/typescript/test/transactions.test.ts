@@ -137,7 +137,8 @@ async function orderedGroup(synap: Synap, events: number) {
 test('the offset of a group without members is guarded', async () => {
   const synap = client();
   const { group } = await orderedGroup(synap, 2);
-  const advance = () => synap.transaction((tx) => [tx.requireCommittedOffset(group, 0, null), tx.groups.commit(group, { 0: 1 })]);
+  const advance = () =>
+    synap.transaction((tx) => [tx.requireCommittedOffset(group, 0, null), tx.groups.commit(group, { 0: 1 })]);
   await advance();
   expect(await failure(advance())).toMatchObject({ condition: { type: 'committed_offset', committedOffset: 1 } });
 });
@@ -152,11 +153,15 @@ test('an ordered worker mixes its commits with those of transactions', async () 
 test('an ordered worker skips the events that another member has committed', async () => {
   const [synap, started, overtaken] = [client(), gate(), gate()];
   const { group, record, seenAtTheEnd } = await orderedGroup(synap, 4);
-  synap.groups.orderedWorker<number>(group, async (event) => {
-    started.open();
-    await overtaken.opened;
-    await record(event);
-  }, { member: 'a' });
+  synap.groups.orderedWorker<number>(
+    group,
+    async (event) => {
+      started.open();
+      await overtaken.opened;
+      await record(event);
+    },
+    { member: 'a' },
+  );
   await started.opened;
   const { generation } = await synap.command<{ generation: number }>('group.offsets', { group });
   await synap.command('group.commit', { group, member_id: 'a', generation, partition_id: 0, offset: 2 });

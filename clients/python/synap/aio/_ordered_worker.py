@@ -86,7 +86,7 @@ class AsyncOffsetCommit:
 
 
 def _makes_offset_unknown(error: BaseException) -> bool:
-    """Whether the worker must read its assignment and the committed offset again after this failure of a transaction."""
+    """Whether the worker must read its assignment and the offset again after this failure of a transaction."""
     if isinstance(error, TransactionAbortedError):
         return error.condition.type == "committed_offset"
     if isinstance(error, RejectedError):
