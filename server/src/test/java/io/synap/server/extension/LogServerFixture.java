@@ -114,6 +114,7 @@ public final class LogServerFixture implements AutoCloseable {
                 FakeAiProvider.setting("m"),
                 "logs.ai.retry_delay_millis=0",
                 "logs.ai.breaker_failures=1000",
+                TestServer.TRUST_LOCAL_USERS,
                 "logs.allowed_folders=[" + folder + "]",
                 "logs.commands={hello: echo hello, fail: 'false', script: sh " + folder.resolve("script.sh") + "}"));
         all.addAll(sets);
