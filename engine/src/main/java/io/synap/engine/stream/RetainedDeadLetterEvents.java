@@ -274,7 +274,10 @@ final class RetainedDeadLetterEvents {
         StreamEventChunk chunk = chunkAllocator.openRetained(room, offset, idMillis, length);
         byOffset.put(offset, chunk);
         if (journal.isOpen()) {
-            journal.add(() -> chunkAllocator.discard(byOffset.remove(offset)));
+            journal.add(() -> {
+                byOffset.remove(offset);
+                chunkAllocator.discard(chunk);
+            });
         }
         usedBytesListener.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;

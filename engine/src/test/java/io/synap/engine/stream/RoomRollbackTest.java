@@ -119,6 +119,39 @@ final class RoomRollbackTest {
     }
 
     @Test
+    void sparseChunkIsCompactedAtTheCommit() {
+        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
+            fixture.apply(append(100));
+            StreamEventChunk chunk = fixture.room("r").chunk(0);
+            long block = chunk.block;
+
+            fixture.shard.openJournal();
+            fixture.apply(trimTo(1));
+            assertThat(chunk.block).isEqualTo(block);
+            fixture.shard.commitJournal();
+
+            assertThat(chunk.block).isNotEqualTo(block);
+        }
+    }
+
+    @Test
+    void resealOfRestoredDeadLettersIsStillDue() {
+        try (SealedRoomFixture fixture = new SealedRoomFixture(1)) {
+            List.of(append(1), createProtectingGroup(), read(1), reject(0)).forEach(fixture::apply);
+            assertThat(fixture.sealWhole("r")).isTrue();
+            fixture.apply(append(1));
+            fixture.apply(retainOneEvent());
+
+            fixture.rooms.shard.openJournal();
+            fixture.apply(new SharedGroupOperation.Delete(ROOM, GROUP));
+            assertThat(fixture.history.resealable()).isEmpty();
+            fixture.rooms.shard.rollBack();
+
+            assertThat(fixture.history.resealable()).hasSize(1);
+        }
+    }
+
+    @Test
     void sealIsRefusedInATransaction() {
         try (SealedRoomFixture fixture = new SealedRoomFixture(1)) {
             fixture.apply(append(100));
@@ -211,18 +244,15 @@ final class RoomRollbackTest {
     @Test
     void groupProtectsARestoredPendingEventFromRetention() {
         try (RoomEngineFixture fixture = new RoomEngineFixture()) {
-            Config protecting = new Config(0, 0, 0, 100, true, 10, 10, true);
             fixture.apply(append(3));
-            fixture.apply(new SharedGroupOperation.Create(ROOM, GROUP, protecting, new Start.First(), -1, true, 10));
+            fixture.apply(createProtectingGroup());
             fixture.apply(read(2));
-            fixture.apply(new SharedGroupOperation.Nack(
-                    ROOM, GROUP, new Retry.Never(), Bytes.EMPTY, List.of(new Target.Delivery(1, 0))));
+            fixture.apply(reject(1));
 
             // The search for the oldest protected event skips the redriven one, which only its group retains.
             fixture.shard.openJournal();
             fixture.apply(ackFirst(1));
-            fixture.apply(new StreamOperation.Configure(
-                    ROOM, StreamOperation.Mode.UPDATE, new Settings(1L, null, null, null)));
+            fixture.apply(retainOneEvent());
             Selection second = new Selection.Offsets(List.of(1L));
             assertThat(fixture.apply(new SharedGroupOperation.Redrive(ROOM, GROUP, second, 0, 0))
                             .applied())
@@ -273,6 +303,20 @@ final class RoomRollbackTest {
     private static Operation createGroup() {
         return new SharedGroupOperation.Create(
                 ROOM, GROUP, Config.withoutLeases(100_000), new Start.First(), -1, true, 10);
+    }
+
+    private static Operation createProtectingGroup() {
+        Config protecting = new Config(0, 0, 0, 100, true, 10, 10, true);
+        return new SharedGroupOperation.Create(ROOM, GROUP, protecting, new Start.First(), -1, true, 10);
+    }
+
+    private static Operation retainOneEvent() {
+        return new StreamOperation.Configure(ROOM, StreamOperation.Mode.UPDATE, new Settings(1L, null, null, null));
+    }
+
+    private static Operation reject(long offset) {
+        return new SharedGroupOperation.Nack(
+                ROOM, GROUP, new Retry.Never(), Bytes.EMPTY, List.of(new Target.Delivery(offset, 0)));
     }
 
     private static Operation read(int count) {
@@ -419,7 +463,12 @@ final class RoomRollbackTest {
             return RoomEngineFixture.withText(
                     new String(name.toArray(), StandardCharsets.UTF_8),
                     (address, length) -> writer.begin(
-                                    OperationType.ROOM_EXPIRE, OperationFlags.HAS_DEADLINE, address, length, deadline, 0)
+                                    OperationType.ROOM_EXPIRE,
+                                    OperationFlags.HAS_DEADLINE,
+                                    address,
+                                    length,
+                                    deadline,
+                                    0)
                             .end());
         }
 
