@@ -177,7 +177,6 @@ public final class ExtensionConfigMapper {
                 config.waitingMax(),
                 config.historyMax(),
                 config.defaultsPaused(),
-                limits.commandBatchMax(),
-                limits.messageBytesMax());
+                limits.commandBatchMax());
     }
 }
