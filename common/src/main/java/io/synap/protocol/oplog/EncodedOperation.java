@@ -76,12 +76,6 @@ public final class EncodedOperation {
         RawMemory.putByte(operation + DATABASE_OFFSET, (byte) database);
     }
 
-    /** Sets the flag {@link OperationFlags#OVERSHOOTS}. */
-    public static void allowOvershoot(long operation) {
-        // The flags are the upper 16 bits of the first little-endian int.
-        RawMemory.putInt(operation, RawMemory.getInt(operation) | OperationFlags.OVERSHOOTS << 16);
-    }
-
     public static byte type(long operation) {
         return RawMemory.getByte(operation);
     }

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
@@ -59,7 +60,8 @@ final class QueueOverflowTest {
                     List.of(QueueEngineFixture.message("b"), QueueEngineFixture.message("c")));
 
             long depth = QueueEngineFixture.withEncoded(publish, operation -> {
-                EncodedOperation.allowOvershoot(operation);
+                // The flags are the upper 16 bits of the first little-endian int.
+                RawMemory.putInt(operation, RawMemory.getInt(operation) | OperationFlags.OVERSHOOTS << 16);
                 store.engine.replay(store.shard.index(), store.shard.sequence() + 1, store.now, operation);
                 return store.queue().depth();
             });
