@@ -225,7 +225,9 @@ public final class MultiExecTransaction {
             isComplete = true;
         } catch (ShardBusyException e) {
             // This exception makes the caller run EXEC again, which must not repeat an effect that remains.
-            throw access.transaction().isRepeatable() ? e : new SynapException(e.code(), String.valueOf(e.getMessage()));
+            throw access.transaction().isRepeatable()
+                    ? e
+                    : new SynapException(e.code(), String.valueOf(e.getMessage()));
         } finally {
             call.reply().setLimit(replyLimit);
             if (!isComplete) {

@@ -97,7 +97,8 @@ final class LimitRollbackTest {
     private static List<Long> digests() {
         return Stream.of("jobs", "large", "room", "q", "result", "copy", "room0")
                 .map(name -> {
-                    Shard shard = server.node().engine().shard(HashSlots.shardOf(name.getBytes(StandardCharsets.UTF_8)));
+                    Shard shard =
+                            server.node().engine().shard(HashSlots.shardOf(name.getBytes(StandardCharsets.UTF_8)));
                     shard.lock();
                     try {
                         return shard.digest();
@@ -312,7 +313,8 @@ final class LimitRollbackTest {
     }
 
     @Test
-    void batchReceiveRespectsItsByteLimitEvenIfMessagesExceedALoweredSizeLimit(@TempDir Path folder) throws IOException {
+    void batchReceiveRespectsItsByteLimitEvenIfMessagesExceedALoweredSizeLimit(@TempDir Path folder)
+            throws IOException {
         try (var first = TestServer.restarting(folder, "limits.message_bytes_max=2mb", "limits.value_bytes_max=2mb")) {
             first.redis("QCREATE", "oversized");
             for (int i = 0; i < 8; i++) {

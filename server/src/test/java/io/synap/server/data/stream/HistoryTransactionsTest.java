@@ -47,7 +47,9 @@ class HistoryTransactionsTest extends SealedRoomFixture {
     @Test
     void transactionAndItsScriptAreRepeatedAfterAMissThatFollowsTheirWrites() throws IOException {
         assertThat(execWithoutBlocking(
-                        "INCR n", "RENAME r s", "EVAL redis.call('INCR','n');return(redis.call('XRANGE','s','-','+')) 0"))
+                        "INCR n",
+                        "RENAME r s",
+                        "EVAL redis.call('INCR','n');return(redis.call('XRANGE','s','-','+')) 0"))
                 .isEqualTo(List.of(1L, "OK", entries(0, EVENTS)));
         assertThat(server.call("GET n")).isEqualTo("2");
     }

@@ -155,7 +155,9 @@ final class TransactionMemoryTest {
         leaveFree(0);
 
         assertThat(eval("return redis.pcall('SET', 'key', 1).err:sub(1, 3)", "")).isEqualTo("$3\r\nOOM\r\n");
-        assertThat(eval("redis.call('DEL', 'first') for i = 1, 9 do redis.pcall('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB))
+        assertThat(eval(
+                        "redis.call('DEL', 'first') for i = 1, 9 do redis.pcall('SETRANGE', i, ARGV[1], 'x') end",
+                        8 * MIB))
                 .startsWith("-OOM");
         assertThat(client.call("KEYS", "*")).isEqualTo("*1\r\n$5\r\nfirst\r\n");
     }
