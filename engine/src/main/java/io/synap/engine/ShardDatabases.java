@@ -51,7 +51,8 @@ public final class ShardDatabases {
     ShardDatabase get(int number) {
         ShardDatabase database = find(number);
         if (database == null) {
-            database = new ShardDatabase(new KeySpace(heap, hashSeed, accessClock, journal, restoreListener), readiness);
+            KeySpace keys = new KeySpace(heap, hashSeed, accessClock, journal, restoreListener);
+            database = new ShardDatabase(keys, readiness);
             @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, number + 1));
             next[number] = database;
             databases = next;

@@ -15,6 +15,10 @@ import io.synap.protocol.oplog.CollectionOperation;
 import io.synap.protocol.oplog.CollectionOperation.Item;
 import io.synap.protocol.oplog.CollectionOperationWriter;
 import io.synap.protocol.oplog.CollectionVerb;
+import io.synap.protocol.oplog.IdempotencyLimits;
+import io.synap.protocol.oplog.IdempotencySessionId;
+import io.synap.protocol.oplog.IdempotentOperation;
+import io.synap.protocol.oplog.IdempotentRequestId;
 import io.synap.protocol.oplog.KvOperation;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.ShardControlOperation;
@@ -252,6 +256,22 @@ final class KeyUndoJournalTest {
         assertThat(store.engine.sequenceForMetrics(shard.index())).isEqualTo(1);
         shard.commitJournal();
         assertThat(store.engine.sequenceForMetrics(shard.index())).isEqualTo(2);
+    }
+
+    @Test
+    void aSessionThatExpiresInATransactionIsFreedAtTheCommit() {
+        long emptyBytes = store.engine.pagePool().allocatedBytes();
+        IdempotentRequestId request = new IdempotentRequestId(new IdempotencySessionId(1, 2), 1, 1, 0);
+        apply(new Step(new IdempotentOperation(new ShardControlOperation.CacheReply(1, NAME), request), store.now));
+        store.now += IdempotencyLimits.IDLE_MILLIS;
+
+        shard.openJournal();
+        store.advance(shard, 1);
+        assertThat(shard.sessions().count()).isZero();
+        assertThat(store.engine.pagePool().allocatedBytes()).isGreaterThan(emptyBytes);
+        shard.commitJournal();
+
+        assertThat(store.engine.pagePool().allocatedBytes()).isEqualTo(emptyBytes);
     }
 
     private void apply(Step step) {

@@ -183,7 +183,7 @@ public final class KeySpace {
      */
     public long store(
             long hash, long slot, long key, int keyLength, long version, long deadline, ValuePatch patch, long now) {
-        // For B-trees that were edited in place, beforeTreesChange() has already notified the snapshots and the journal.
+        // For B-trees that were edited in place, beforeTreesChange() has notified the snapshots and the journal.
         boolean journalKeepsBlock = false;
         if (!patch.changedInPlace) {
             long old = slot == 0 ? 0 : entryAt(slot);

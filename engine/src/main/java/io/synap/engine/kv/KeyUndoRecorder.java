@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides what the open undo journal saves before a key changes. Confined to its shard's lock.
  *
- * <p>A key is <em>completely saved</em> once the journal has its absence or an {@link EntryBeforeImage}. Either restores
- * the key from any later state, so further changes of the key in that transaction cost nothing.
+ * <p>A key is <em>completely saved</em> once the journal has its absence or an {@link EntryBeforeImage}. Either
+ * restores the key from any later state, so further changes of the key in that transaction cost nothing.
  *
  * <p>A small change of a big value is <em>partly saved</em> instead, as a {@link RangeBeforeImage} or a
  * {@link TreeBeforeImage}. These need the state that followed their change, so the next change is saved too. When the
