@@ -94,13 +94,22 @@ final class ConditionParser {
     }
 
     /**
-     * Reads the payload of a {@code transaction.require}. Only an empty payload always holds, so that a field that is
+     * Reads the payload of a {@code transaction.require}. Only an empty object always holds, so that a field that is
      * null or missing by mistake cannot disable a condition.
      *
      * @throws SynapException INVALID_ARGUMENT, NO_PERMISSION
      */
-    Condition parseRequirement(JsonObjectReader payload, EffectivePermissions permissions) {
-        if (!payload.names().iterator().hasNext()) {
+    Condition parseRequirement(JsonNode node, EffectivePermissions permissions) {
+        if (!node.isObject()) {
+            throw JsonObjectReader.invalid("the payload of a condition must be an object");
+        }
+        for (Field field : List.of(FIELD, ABSENT, AT_LEAST, AT_MOST)) {
+            if (node.path(field.name()).isNull()) {
+                throw JsonObjectReader.invalid("field '" + field + "' must not be null");
+            }
+        }
+        JsonObjectReader payload = JsonObjectReader.of(node);
+        if (node.isEmpty()) {
             return new Condition.Always();
         }
         if (payload.find(GROUP_ID) != null || payload.find(COMMITTED_OFFSET) != null) {

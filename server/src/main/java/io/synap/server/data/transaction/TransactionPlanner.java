@@ -7,7 +7,6 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -59,8 +58,7 @@ final class TransactionPlanner {
 
     private PlannedStep planRequirement(Step step) {
         return new PlannedStep.Requirement(conditions.parseRequirement(
-                JsonObjectReader.of(step.payload()),
-                executor.currentReply().identity().permissions()));
+                step.payload(), executor.currentReply().identity().permissions()));
     }
 
     PlannedStep.Command planCommand(Step step, boolean isFirstAccessCheck) {

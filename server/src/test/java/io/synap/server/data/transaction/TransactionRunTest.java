@@ -128,6 +128,13 @@ final class TransactionRunTest {
             {'key':null}                                                  -> INVALID_ARGUMENT
             {'at_least':1}                                                -> INVALID_ARGUMENT
             {'key':'five','at_least':null}                                -> INVALID_ARGUMENT
+            null                                                          -> INVALID_ARGUMENT
+            {'key':'five','at_least':null,'at_most':600}                  -> INVALID_ARGUMENT
+            {'key':'five','at_least':1,'at_most':null}                    -> INVALID_ARGUMENT
+            {'key':'none','field':null,'absent':true}                     -> INVALID_ARGUMENT
+            {'key':'five','absent':null,'equals':5}                       -> INVALID_ARGUMENT
+            {'key':'five','at_least':'nan'}                               -> INVALID_ARGUMENT
+            {'key':'five','at_least':'None'}                              -> INVALID_ARGUMENT
             {'key':'five','at_least':'many'}                              -> INVALID_ARGUMENT
             {'key':'five','equals':5,'at_least':1}                        -> INVALID_ARGUMENT
             {'key':'five','at_least':1,'below':9}                         -> INVALID_ARGUMENT
@@ -143,6 +150,13 @@ final class TransactionRunTest {
             assertThat(reply.error()).startsWith(outcome + " step 1 (transaction.require): ");
         }
         assertThat(exists("written")).isEqualTo(outcome.equals("holds"));
+    }
+
+    @Test
+    void conditionWithoutAPayloadIsRefused() {
+        assertThat(client.send("transaction.run {'commands':[{'command':'transaction.require'}]}", "")
+                        .error())
+                .startsWith("INVALID_ARGUMENT step 0 ");
     }
 
     @Test
