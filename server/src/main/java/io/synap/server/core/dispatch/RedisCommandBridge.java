@@ -38,8 +38,9 @@ public interface RedisCommandBridge {
      * Executes a command that access control has admitted. A blocking command replies immediately, as if it had timed
      * out.
      *
-     * @param replyCheck called with a large reply of a destructive read, such as a pop, before the data is removed;
-     *     it throws if the reply cannot be delivered, so that no data is lost
+     * @param replyCheck called with a large reply of a destructive read, such as a pop, before the data is removed,
+     *     and with the reply of a script before its commit; it throws if the reply cannot be delivered, so that no data
+     *     is lost
      * @return the encoded reply. The future is already complete unless the command continues in later event loop
      *     iterations, which never happens in a shard transaction
      * @throws SynapException if the command is refused immediately

@@ -404,7 +404,7 @@ public final class ShardTransaction {
     }
 
     /** Whether a retry would duplicate an effect. */
-    boolean hasEffects() {
+    public boolean hasEffects() {
         return writtenShards != 0 || hasExternalEffects || !afterCommitActions.isEmpty();
     }
 

@@ -35,8 +35,8 @@ final class LongRunningScript {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final long startNanos = System.nanoTime();
 
-    /** The error for which the script was rolled back, if the client may retry after it; otherwise null. */
-    private @Nullable SynapException retryableRefusal;
+    /** The error that replaces the reply after a rollback: a retryable one, or that of an undeliverable reply. */
+    private @Nullable SynapException refusal;
 
     /** Suspends the command, and takes ownership of its shard transaction. */
     LongRunningScript(
@@ -111,8 +111,8 @@ final class LongRunningScript {
         String commandError = commandExecutor.lastError();
         suspension.complete(access.takeAwaitedPosition(), reply -> {
             // Other transports do not trust the code of an error line, because a script can return any line.
-            if (retryableRefusal != null) {
-                throw retryableRefusal;
+            if (refusal != null) {
+                throw refusal;
             }
             ScriptRunner.writeReply(reply, result, commandError);
         });
@@ -145,24 +145,34 @@ final class LongRunningScript {
     }
 
     /**
-     * Commits the transaction, or rolls it back if the script was stopped. In an idempotent session, also caches the
-     * reply, with which a retry of the command is answered.
+     * Commits the transaction, or rolls it back if the script was stopped or its reply cannot be delivered. In an
+     * idempotent session, also caches the reply, with which a retry of the command is answered.
      */
     private void commit(boolean hasResult) {
         boolean inIdempotentSession = transaction.allowsSuspension();
         boolean rollsBack = !hasResult || ScriptRunner.abortIfStopped(transaction, interpreter);
         SynapException cause = transaction.abortCause();
         if (cause != null && cause.code().retryIsSafe()) {
-            retryableRefusal = new SynapException(cause.code(), String.valueOf(cause.getMessage()));
+            refusal = new SynapException(cause.code(), String.valueOf(cause.getMessage()));
         }
-        ScriptRunner.commit(access, rollsBack);
-        if (inIdempotentSession && retryableRefusal != null) {
+        try {
+            if (!rollsBack) {
+                ScriptRunner.requireDeliverable(transaction, caller, interpreter.result());
+            }
+        } catch (SynapException e) {
+            refusal = e;
+            rollsBack = true;
+        } finally {
+            ScriptRunner.commit(access, rollsBack);
+        }
+        if (inIdempotentSession && refusal != null && refusal.code().retryIsSafe()) {
             // The retry must be executed.
             access.commit();
         } else if (inIdempotentSession) {
             ScriptOutputBuffer result = interpreter.result();
             // The error of a script whose writes remain is not stored, because its code could mark it as retryable.
             boolean storesReply = hasResult
+                    && refusal == null
                     && result.length() <= IdempotencyLimits.RESULT_BYTES_MAX
                     && (rollsBack || RawMemory.getByte(result.address()) != '-');
             transaction.completeSuspended(

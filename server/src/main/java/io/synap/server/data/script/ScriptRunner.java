@@ -1,12 +1,14 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.resp.CrossSlotCheck;
+import io.synap.server.transport.resp.RespCaller;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespCommandHandler;
@@ -138,7 +140,10 @@ final class ScriptRunner {
                 access.transaction().setSuspensionAllowed(false);
                 var _ = activeInterpreter.resume(false);
             }
-            keepsWrites = !abortIfStopped(access.transaction(), activeInterpreter);
+            if (!abortIfStopped(access.transaction(), activeInterpreter)) {
+                requireDeliverable(access.transaction(), call.caller(), activeInterpreter.result());
+                keepsWrites = true;
+            }
         } finally {
             call.loop().atomicExecutor().shrinkCaptureBuffer();
             if (!activeInterpreter.isSuspended()) {
@@ -159,6 +164,24 @@ final class ScriptRunner {
         }
         transaction.abort(RedisCommandBridge.errorOf(errorLine(interpreter.result())));
         return true;
+    }
+
+    /**
+     * Checks that the caller can receive the result of a script with effects, which may have deleted what it returns.
+     *
+     * @throws SynapException if it cannot; the transaction is then aborted
+     */
+    static void requireDeliverable(ShardTransaction transaction, RespCaller caller, ScriptOutputBuffer result) {
+        if (!transaction.hasEffects()) {
+            return;
+        }
+        try {
+            caller.checkScriptReply(result.address(), result.length());
+        } catch (SynapException e) {
+            result.clear();
+            transaction.abort(e);
+            throw e;
+        }
     }
 
     /** Ends the script's level of the shard transaction. */

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.dispatch.UnexecutedCommandException;
@@ -185,6 +186,19 @@ final class InProcessRespCall implements RespCaller {
         }
     }
 
+    @Override
+    public void checkScriptReply(long address, int length) {
+        try {
+            requireWithinLimit(length);
+            // Even a short reply can be nested too deeply.
+            replyReservation.accept(RawMemory.toArray(address, length));
+        } catch (SynapException e) {
+            // The rollback also undoes the earlier slices of a long script.
+            hasChangedData = false;
+            throw e;
+        }
+    }
+
     private void complete(RespReplyEncoder reply) {
         byte[] encoded = copyReplyWithinLimit(reply);
         // A RESP reply that starts with '-' is an error.
@@ -202,11 +216,15 @@ final class InProcessRespCall implements RespCaller {
     }
 
     private byte[] copyReplyWithinLimit(RespReplyEncoder reply) {
+        requireWithinLimit(reply.bytes());
+        return reply.toArray();
+    }
+
+    private void requireWithinLimit(long replyBytes) {
         // One reply may use at most a quarter of the process-wide heap budget for requests.
-        if (reply.bytes() > Math.min(executor.replyBytesMax(), RequestHeapBudget.GLOBAL.bytesMax() / 4)) {
+        if (replyBytes > Math.min(executor.replyBytesMax(), RequestHeapBudget.GLOBAL.bytesMax() / 4)) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        return reply.toArray();
     }
 
     private void releaseResources() {

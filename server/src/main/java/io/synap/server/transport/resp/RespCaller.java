@@ -40,4 +40,11 @@ public interface RespCaller {
 
     /** Ends the command after an unrecoverable error. If the caller is a connection, it is closed. */
     void failed(Throwable cause);
+
+    /**
+     * Checks the encoded reply of a script before its commit. The script is rolled back if this throws.
+     *
+     * @throws io.synap.protocol.error.SynapException if the transport cannot deliver the reply
+     */
+    default void checkScriptReply(long address, int length) {}
 }

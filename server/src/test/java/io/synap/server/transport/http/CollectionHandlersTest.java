@@ -131,6 +131,28 @@ class CollectionHandlersTest {
                 .isEqualTo("INVALID_ARGUMENT");
     }
 
+    /** The results are too many values, too many bytes of JSON, and too many levels. The last script yields. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "for i = 1, 300000 do all[i] = 1 end",
+                "all = string.char(0):rep(6e6)",
+                "for i = 1, 60 do all = {all} end",
+                "for i = 1, 60 do all = {all} end for i = 1, 1e7 do end"
+            })
+    void scriptWhoseReplyCannotBeDeliveredIsRolledBack(String enlarge) throws IOException {
+        ask("list.rpush {'key':'l','values':['a']}");
+        String drain = "script.eval {'keys':['l'],'script':'local all = redis.call([[LRANGE]], KEYS[1], 0, -1)"
+                + " redis.call([[DEL]], KEYS[1]) " + enlarge + " return all'}";
+        var session = SessionTestClient.byPost(server, new IdempotencySessionId(10, enlarge.hashCode()));
+
+        // Number 0 is sent without the session.
+        for (int number = 0; number < 2; number++) {
+            assertThat(session.ask(number, number, drain)).isEqualTo("REPLY_TOO_LARGE");
+            assertThat(ask("list.range {'key':'l'}")).contains("['a']");
+        }
+    }
+
     @Test
     void scriptErrorAfterAPublishIsNotRetryable() throws IOException {
         String call = "redis.call {'args':['EVAL','redis.call([[PUBLISH]], [[news]], 1) return redis.error_reply([[OOM"
