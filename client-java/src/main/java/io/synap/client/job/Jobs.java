@@ -36,8 +36,8 @@ import java.util.function.Function;
  * System.out.println(run.result().orElseThrow());
  * }
  *
- * <p>Expected errors of the server: JOB_NOT_FOUND for a type or a run, SCHEDULE_NOT_FOUND, and QUEUE_FULL when a job is
- * started.
+ * <p>Expected errors of the server: JOB_NOT_FOUND for a type or a run, SCHEDULE_NOT_FOUND, and QUEUE_FULL or
+ * MESSAGE_TOO_LARGE when a job is started.
  *
  * @param <P> the type of payloads
  * @param <R> the type of results

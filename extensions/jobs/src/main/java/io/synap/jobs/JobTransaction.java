@@ -41,8 +41,8 @@ final class JobTransaction {
     static final class PublishRefusedException extends SynapException {
         private final int publishIndex;
 
-        private PublishRefusedException(int publishIndex, String reason) {
-            super(ErrorCode.QUEUE_FULL, "the queue has refused the message: " + reason);
+        private PublishRefusedException(int publishIndex, ErrorCode code, String reason) {
+            super(code, "the queue has refused the message: " + reason);
             this.publishIndex = publishIndex;
         }
 
@@ -177,7 +177,7 @@ final class JobTransaction {
         return Optional.of(
                 step.group(2).equals(PUBLISH) && !error.code().retryIsSafe()
                         ? new PublishRefusedException(
-                                (Integer.parseInt(step.group(1)) - firstPublishStep()) / 2, reason)
+                                (Integer.parseInt(step.group(1)) - firstPublishStep()) / 2, error.code(), reason)
                         : new SynapException(error.code(), reason));
     }
 }

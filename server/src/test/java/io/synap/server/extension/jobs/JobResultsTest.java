@@ -218,7 +218,7 @@ class JobResultsTest {
         inOneBatch(() -> List.of(jobs, full, later)
                 .forEach(each -> send(each.type, "jobs.run", "'type':'" + each.type + "','key':'k'")));
 
-        assertThat(status(full.type)).contains("QUEUE_FULL");
+        assertThat(status(full.type)).contains("MESSAGE_TOO_LARGE");
         assertThat(full.get("/runs?type=" + full.type).path("data")).isEmpty();
         for (JobQueueFixture each : List.of(jobs, later)) {
             assertThat(status(each.type)).isEqualTo("waiting");

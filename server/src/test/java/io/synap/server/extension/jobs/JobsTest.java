@@ -329,12 +329,14 @@ class JobsTest {
     @Test
     void jobRejectedByAFullQueueCanBeRetriedWithTheSameKey() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
-        String first = jobs.run("{}");
-        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
-        assertThat(jobs.post("/" + jobs.type + "/run", "{'key':'k'}").code()).isEqualTo("QUEUE_FULL");
+        String payload = "'payload':'" + "x".repeat(10_000) + "'";
+        String first = jobs.run("{" + payload + "}");
+        String keyed = "{'key':'k'," + payload + "}";
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(15_000));
+        assertThat(jobs.post("/" + jobs.type + "/run", keyed).code()).isEqualTo("QUEUE_FULL");
 
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1 << 20));
-        String second = jobs.run("{'key':'k'}");
+        String second = jobs.run(keyed);
         assertThat(jobs.ids()).containsExactly(first, second);
     }
 
@@ -342,7 +344,7 @@ class JobsTest {
     void payloadAboveTheMessageSizeLimitIsRefusedAndLeavesNoJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String body = "{'payload':'" + "x".repeat(129 << 10) + "'}";
-        assertThat(jobs.post("/" + jobs.type + "/run", body).code()).isEqualTo("QUEUE_FULL");
+        assertThat(jobs.post("/" + jobs.type + "/run", body).code()).isEqualTo("MESSAGE_TOO_LARGE");
         assertThat(jobs.ids()).isEmpty();
     }
 
