@@ -18,6 +18,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -292,11 +293,13 @@ public interface CommandCall {
     }
 
     /**
-     * Runs an effect that cannot be undone. For a step, that happens once its transaction is durable, and not at all if it
-     * rolls back.
+     * Defers an effect that cannot be undone until the transaction of this step has ended. Any other command has no
+     * transaction to wait for.
+     *
+     * @param onCommit gets an executor that runs a task once the transaction is durable
      */
-    default void afterCommit(Runnable action) {
-        action.run();
+    default void afterCommit(Consumer<Executor> onCommit, Runnable onRollBack) {
+        onCommit.accept(Runnable::run);
     }
 
     /**

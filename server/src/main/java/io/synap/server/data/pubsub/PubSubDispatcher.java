@@ -72,6 +72,7 @@ public final class PubSubDispatcher {
 
     private final SlicedWorkQueue<PubSubSubscriberState> unflushed;
     private final BroadcastQueue broadcasts;
+    private final DeferredMessageQueue deferredMessages;
     /** Subscriptions that were closed during a delivery, and are removed after it. */
     private final List<PubSubSubscription> deferredRemovals = new ArrayList<>();
     /** The dispatchers whose backlog has received messages from this loop in the current batch. */
@@ -132,6 +133,11 @@ public final class PubSubDispatcher {
         this.counters = counters;
         this.unflushed = new SlicedWorkQueue<>(executor, executor, this::flush);
         this.broadcasts = new BroadcastQueue(executor, counters);
+        this.deferredMessages = new DeferredMessageQueue(executor);
+    }
+
+    DeferredMessageQueue deferredMessages() {
+        return deferredMessages;
     }
 
     BroadcastQueue broadcasts() {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -85,21 +86,41 @@ final class PubSubHandlers {
         PubSubMessage message = value == null || value.isBinary()
                 ? pubSub.createMessage(name, payload, metadata)
                 : pubSub.createMessage(name, payload, value.isTextual(), metadata);
-        if (call.isTransactionStep()) {
-            PubSubDispatcher.Prepared prepared =
-                    pubSub.dispatcher(pubSub.currentExecutor()).preparePublish(message, /* sharded= */ false);
-            call.afterCommit(prepared.send());
-            writePublished(call, message.id(), name, prepared.receivers());
-            return;
-        }
         PubSubShardGroupBridge bridge = pubSub.activeBridge();
         // The server's own client ignores the count, so it does not wait for the other groups.
-        if (bridge == null || call.identity().equals(ClientIdentity.SERVER)) {
+        if (bridge != null && !call.isTransactionStep() && !call.identity().equals(ClientIdentity.SERVER)) {
+            publishAndCountInAllGroups(call, message, name, bridge);
+        } else if (call.isTransactionStep() || pubSub.hasDeferredMessages()) {
+            writePublished(call, message.id(), name, publishDeferred(call, message));
+        } else {
             writePublished(call, message.id(), name, pubSub.publish(message));
-            return;
         }
+    }
+
+    /** Returns the number of receivers in this shard group. */
+    private int publishDeferred(CommandCall call, PubSubMessage message) {
+        PubSubDispatcher dispatcher = pubSub.dispatcher(pubSub.currentExecutor());
+        PubSubDispatcher.Prepared prepared = dispatcher.preparePublish(message, /* sharded= */ false);
+        DeferredMessageQueue.Message deferred = dispatcher.deferredMessages().reserve(message.size(), prepared.send());
+        call.afterCommit(deferred::enqueue, deferred::discard);
+        return prepared.receivers();
+    }
+
+    private void publishAndCountInAllGroups(
+            CommandCall call, PubSubMessage message, byte[] name, PubSubShardGroupBridge bridge) {
+        PubSubDispatcher dispatcher = pubSub.dispatcher(pubSub.currentExecutor());
         long id = message.id();
-        var receivers = pubSub.dispatcher(pubSub.currentExecutor()).publishAndCount(message, bridge);
+        CompletableFuture<Integer> receivers;
+        if (dispatcher.deferredMessages().isEmpty()) {
+            receivers = dispatcher.publishAndCount(message, bridge);
+        } else {
+            CompletableFuture<Void> dequeued = new CompletableFuture<>();
+            receivers = dequeued.thenCompose(_ -> dispatcher.publishAndCount(message, bridge));
+            dispatcher
+                    .deferredMessages()
+                    .reserve(message.size(), () -> dequeued.complete(null))
+                    .enqueue();
+        }
         if (receivers.isDone()) {
             writePublished(call, id, name, receivers.resultNow());
         } else {

@@ -409,6 +409,12 @@ public final class PubSubService {
         return dispatcher != null ? dispatcher.publish(message) : publishOffLoop(message);
     }
 
+    /** Whether a message that this thread publishes must queue behind deferred ones. */
+    boolean hasDeferredMessages() {
+        PubSubDispatcher dispatcher = currentDispatcher();
+        return dispatcher != null && !dispatcher.deferredMessages().isEmpty();
+    }
+
     private int publishOffLoop(PubSubMessage message) {
         byte[] channel = message.channel();
         CachedChannelSubscribers channelSubscribers = findSubscribers(channel, /* sharded= */ false);

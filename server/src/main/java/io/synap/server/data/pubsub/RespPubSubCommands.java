@@ -4,7 +4,6 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 
 /**
  * The Redis pub/sub commands. A {@code sharded} parameter selects shard channels (SPUBLISH, SSUBSCRIBE). Confined to
@@ -27,15 +25,11 @@ import java.util.function.LongConsumer;
  */
 public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
-    private static final int MESSAGE_OVERHEAD_BYTES = 256;
-
     private final PubSubService pubSub;
     private final RespEventLoop loop;
     private final PubSubDispatcher dispatcher;
     private final RespPushEncoder encoder = new RespPushEncoder();
     private final RespCommandHandler streamAppendHandler;
-    /** The number of messages that are deferred until the operation log is synced. */
-    private int deferredMessages;
 
     /**
      * Creates the commands.
@@ -213,7 +207,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private void publish(RespCommandContext call, boolean sharded) {
         call.requirePublish(false);
-        if (deferredMessages > 0 || call.access().isInTransaction()) {
+        if (!dispatcher.deferredMessages().isEmpty() || call.access().isInTransaction()) {
             publishAfterSync(call, sharded);
             return;
         }
@@ -221,32 +215,20 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         call.reply().integer(receivers);
     }
 
-    /**
-     * Defers a message until the operation log is synced, because a subscriber must not learn of a shard transaction
-     * that could still be lost. Later messages are deferred too, which preserves the order.
-     */
     private void publishAfterSync(RespCommandContext call, boolean sharded) {
-        long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().totalLengthFrom(1);
         PubSubDispatcher.Prepared message =
                 dispatcher.preparePublish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
-        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
-        if (!heapBudget.tryReserveMore(bytes)) {
-            throw heapBudget.overloadedError();
-        }
-        LongConsumer deferUntilSynced = position -> {
-            deferredMessages++;
-            loop.whenCommitted(position, () -> {
-                deferredMessages--;
-                heapBudget.release(bytes);
-                message.send().run();
-            });
-        };
+        DeferredMessageQueue.Message deferred =
+                dispatcher.deferredMessages().reserve(call.arguments().totalLengthFrom(1), message.send());
         if (call.access().isInTransaction()) {
-            call.access().transaction().afterCommit(deferUntilSynced, () -> heapBudget.release(bytes));
+            call.access()
+                    .transaction()
+                    .afterCommit(
+                            position -> deferred.enqueue(task -> loop.whenCommitted(position, task)),
+                            deferred::discard);
             call.access().countPublishAsEffect();
         } else {
-            // This message needs no sync of its own, but must queue behind the deferred ones.
-            deferUntilSynced.accept(0);
+            deferred.enqueue();
         }
         call.reply().integer(message.receivers());
     }

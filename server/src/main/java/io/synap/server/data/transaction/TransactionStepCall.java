@@ -8,6 +8,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.RequestEffects;
@@ -18,6 +19,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,9 +113,11 @@ record TransactionStepCall(
     }
 
     @Override
-    public void afterCommit(Runnable action) {
+    public void afterCommit(Consumer<Executor> onCommit, Runnable onRollBack) {
         ShardAccessor accessor = executor.access();
-        accessor.transaction().afterCommit(position -> executor.commitBarrier().await(position, action), () -> {});
+        CommitBarrier barrier = executor.commitBarrier();
+        accessor.transaction()
+                .afterCommit(position -> onCommit.accept(task -> barrier.await(position, task)), onRollBack);
         accessor.countPublishAsEffect();
     }
 
