@@ -2,7 +2,6 @@ package io.synap.server.core.node;
 
 import io.synap.engine.ShardLock;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 
 /**
  * The shard locks that a transaction holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
@@ -69,11 +68,11 @@ final class ShardTransactionLocks {
      * Acquires further locks.
      *
      * @throws ShardBusyException if waiting for a lock could take long or deadlock
-     * @throws SynapException if a shard is not in {@link #allowedShards}, even if it is already held
+     * @throws RestrictionException if a shard is not in {@link #allowedShards}, even if it is already held
      */
     void acquireMore(long shards) {
         if ((shards & ~allowedShards) != 0) {
-            throw new SynapException(
+            throw new RestrictionException(
                     ErrorCode.INVALID_ARGUMENT,
                     "Script attempted to access a key that it has not declared (scripts.undeclared_keys)");
         }

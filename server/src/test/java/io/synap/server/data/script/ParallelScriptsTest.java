@@ -90,9 +90,23 @@ class ParallelScriptsTest {
     @Test
     void commandAfterEvalInMultiMayUseKeysThatTheScriptDidNotDeclare() throws IOException {
         first.call("MULTI");
-        first.call("EVAL", "return redis.call('incr', 'b')", "1", "a");
+        first.call("EVAL", "return redis.call('incr', 'a')", "1", "a");
         first.call("INCR", "b");
-        assertThat(first.call("EXEC")).startsWith("*2\r\n" + REFUSED).endsWith("\r\n:1\r\n");
+        assertThat(first.call("EXEC")).isEqualTo("*2\r\n:1\r\n:1\r\n");
+    }
+
+    @Test
+    void accessToAnUndeclaredKeyRollsBackTheScriptAndItsTransaction() throws IOException {
+        String move = "redis.call('del', KEYS[1]) return redis.pcall('set', 'b', 1)";
+        first.call("SET", "a", "1");
+        assertThat(first.call("EVAL", move, "1", "a")).startsWith(REFUSED);
+        assertThat(first.call("EXISTS", "a")).isEqualTo(":1\r\n");
+
+        first.call("MULTI");
+        first.call("INCR", "a");
+        first.call("EVAL", move, "1", "a");
+        assertThat(first.call("EXEC")).startsWith("-EXECABORT");
+        assertThat(first.call("GET", "a")).isEqualTo("$1\r\n1\r\n");
     }
 
     @Test
