@@ -17,6 +17,7 @@ import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.TransactionAdmission;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.ProtoResultEncoder;
 import io.synap.server.core.value.ResultEncoder;
@@ -78,9 +79,23 @@ final class TransactionRunner {
         for (PlannedStep step : transaction.steps()) {
             shards |= step.shards();
         }
-        if (shards == 0 && session != null) {
-            shards = sessionShardOfTopics(transaction);
+        long topicShard = shards == 0 && session != null ? sessionShardOfTopics(transaction) : 0;
+        try {
+            executeAndRespond(call, transaction, session, shards | topicShard);
+        } catch (ShardNotServedException e) {
+            SynapException refusal = accessor.forwardingRefusal(e.shard());
+            if (topicShard != 0 && refusal != null && refusal.code() == ErrorCode.CROSS_SLOT) {
+                throw new SynapException(
+                        ErrorCode.CROSS_SLOT,
+                        "a partition is in another shard group; in a session, a transaction that names only topics"
+                                + " needs 'partition_id' in its first step, and all its partitions in one group");
+            }
+            throw e;
         }
+    }
+
+    private void executeAndRespond(
+            CommandCall call, Transaction transaction, @Nullable IdempotencySequencer session, long shards) {
         boolean usesUnnamedKeys = transaction.commands().anyMatch(PlannedStep.Command::usesUnnamedKeys);
         boolean mayExpand = usesUnnamedKeys || transaction.commands().anyMatch(TransactionRunner::usesUnnamedShards);
         byte[] reply = requests.executeOnce(session, "transaction", shards, mayExpand, () -> {

@@ -1,10 +1,14 @@
 package io.synap.server.data.transaction;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.Shard;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.state.ShardDigestRange;
+import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.transaction.RandomTransactions.Step;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestHttpClient;
@@ -18,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -94,6 +99,30 @@ final class TransactionClusterTest {
 
         assertThat(follower.call("topic.consume {'topic':'{far}only','partition_id':0}").path("events"))
                 .hasSize(2);
+    }
+
+    @Test
+    void keyedEventForAnotherGroupThanItsTopicNeedsItsPartitionInASession() {
+        var _ = follower.call("topic.create {'topic':'keyed','num_partitions':64}");
+        int far = IntStream.range(0, 64)
+                .filter(partition -> HashSlots.shardOf(TopicPartitioner.roomOf("keyed".getBytes(UTF_8), partition))
+                        == TestCluster.shardOf("{far}"))
+                .findFirst()
+                .orElseThrow();
+        NativeByteString text = new NativeByteString();
+        String key = IntStream.range(0, 10_000)
+                .mapToObj(Integer::toString)
+                .filter(each -> TopicPartitioner.partitionOf(text.set(each).address(), each.length(), 64) == far)
+                .findFirst()
+                .orElseThrow();
+        String publish = "topic.publish {'topic':'keyed','data':1,'key':'" + key + "'";
+
+        assertThat(follower.runInSession(2, publish + "}").error())
+                .startsWith("CROSS_SLOT ")
+                .contains("'partition_id'");
+        assertThat(follower.runInSession(3, publish + ",'partition_id':" + far + "}")
+                        .results())
+                .hasSize(1);
     }
 
     @Test
