@@ -108,8 +108,7 @@ public final class Shard implements CollectionCursor.Owner {
         this.tracksAccess = options.lfuMode() != LruLfuMode.NONE;
         // The second argument is a random seed, which is nonzero and differs per shard.
         LruLfuClock accessClock = new LruLfuClock(options.lfuMode(), index * 2L + 1);
-        this.databases = new ShardDatabases(
-                pool, options.hashSeed(), accessClock, this::notifyReady, journal, this::notifyRestored);
+        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::notifyReady, journal);
         this.keys = databases.get(0).keys;
         this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
@@ -341,7 +340,10 @@ public final class Shard implements CollectionCursor.Owner {
         journal.commit();
     }
 
-    /** Restores the state that the shard had at {@link #openJournal}, including its sequence and its time. */
+    /**
+     * Restores the state that the shard had at {@link #openJournal}, including its sequence and its time. The caller
+     * wakes the waiters that may have inspected the shard meanwhile.
+     */
     public void rollBack() {
         journal.rollBack();
         setSequenceAndTime(journal.sequenceAtOpen(), timeBeforeJournal);
@@ -499,14 +501,6 @@ public final class Shard implements CollectionCursor.Owner {
         if (listener != null) {
             listener.notifyReady(index, kind, name);
         }
-    }
-
-    /** Reports what a rollback has restored. The listener reads the number of the selected database. */
-    private void notifyRestored(KeySpace keySpace, DataTypeStore.Kind kind, byte[] name) {
-        int selected = selectedDatabase;
-        switchDatabase(databases.numberOf(keySpace));
-        notifyReady(kind, name);
-        switchDatabase(selected);
     }
 
     /** The earliest deadline of any key or timer; Long.MAX_VALUE if there is none. */

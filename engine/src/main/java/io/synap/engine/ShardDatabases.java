@@ -28,7 +28,6 @@ public final class ShardDatabases {
     private final long hashSeed;
     private final DataTypeStore.ReadinessListener readiness;
     private final UndoJournal journal;
-    private final KeySpace.RestoreListener restoreListener;
     /** The databases by number, up to the highest that was created. The array is copied on write. */
     private volatile @Nullable ShardDatabase[] databases = new ShardDatabase[0];
 
@@ -37,11 +36,9 @@ public final class ShardDatabases {
             long hashSeed,
             LruLfuClock accessClock,
             DataTypeStore.ReadinessListener readiness,
-            UndoJournal journal,
-            KeySpace.RestoreListener restoreListener) {
+            UndoJournal journal) {
         this.readiness = readiness;
         this.journal = journal;
-        this.restoreListener = restoreListener;
         this.heap = new MixedPageHeap(pool);
         this.hashSeed = hashSeed;
         this.accessClock = accessClock;
@@ -51,7 +48,7 @@ public final class ShardDatabases {
     ShardDatabase get(int number) {
         ShardDatabase database = find(number);
         if (database == null) {
-            KeySpace keys = new KeySpace(heap, hashSeed, accessClock, journal, restoreListener);
+            KeySpace keys = new KeySpace(heap, hashSeed, accessClock, journal);
             database = new ShardDatabase(keys, readiness);
             @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, number + 1));
             next[number] = database;
@@ -67,26 +64,12 @@ public final class ShardDatabases {
 
     void swap(int one, int other) {
         if (journal.isOpen()) {
-            journal.add(() -> {
-                swap(one, other);
-                readiness.ready(DataTypeStore.Kind.DATABASES, new byte[0]);
-            });
+            journal.add(() -> swap(one, other));
         }
         @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, Math.max(one, other) + 1));
         next[one] = find(other);
         next[other] = find(one);
         databases = next;
-    }
-
-    /** The number that the database of these keys has at present. */
-    int numberOf(KeySpace keys) {
-        for (int number = 0; number < databases.length; number++) {
-            ShardDatabase database = find(number);
-            if (database != null && database.keys == keys) {
-                return number;
-            }
-        }
-        throw new IllegalArgumentException("the keys belong to another shard");
     }
 
     /** Returns a database; null if it was never used. */

@@ -26,14 +26,13 @@ import io.synap.protocol.oplog.SystemRecordOperation;
 import io.synap.protocol.oplog.ValueType;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the undo journal of keys costs, and what readers, waiters and housekeeping see of a rollback. */
+/** What the undo journal of keys costs, and what readers and housekeeping see of a rollback. */
 final class KeyUndoJournalTest {
     private static final String KEY = "{t}key";
     private static final Bytes NAME = Bytes.utf8(KEY);
@@ -157,25 +156,6 @@ final class KeyUndoJournalTest {
             assertThat(items.seek(0)).isTrue();
             assertThat(items.score()).isEqualTo(-7);
         }
-    }
-
-    @Test
-    void aRollbackWakesTheWaitersOfWhatItRestores() {
-        apply(new Step(addScored(0, 1), store.now).inDatabase(3));
-        shard.openJournal();
-        apply(new Step(removeRange(0, 1), store.now).inDatabase(3));
-        apply(Step.swap(3, 4, store.now));
-        store.set(KEY, "another database");
-        store.apply(shard, new KvOperation.Flush());
-        List<String> events = new ArrayList<>();
-        store.engine.setReadinessListener((_, kind, name) -> events.add(
-                name.length == 0
-                        ? kind.name()
-                        : new String(name, StandardCharsets.UTF_8) + " in " + shard.selectedDatabase()));
-
-        shard.rollBack();
-
-        assertThat(events).containsExactly("DATABASES", "DATABASES", KEY + " in 3");
     }
 
     @Test

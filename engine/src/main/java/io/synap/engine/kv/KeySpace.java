@@ -1,6 +1,5 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.family.UndoJournal;
 import io.synap.engine.index.OrderedIndex;
@@ -10,7 +9,6 @@ import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.MixedPageHeap;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -35,12 +33,6 @@ import org.jspecify.annotations.Nullable;
  * must not be kept after the lock is released.
  */
 public final class KeySpace {
-    /** A listener for the keys that a rollback restores and that clients may wait for. */
-    @FunctionalInterface
-    public interface RestoreListener {
-        void restored(KeySpace keys, DataTypeStore.Kind kind, byte[] name);
-    }
-
     private static final int LARGE_VALUES_PER_RECLAIM = 16;
     private static final int PIECES_ADDRESS_BYTES = 8;
 
@@ -68,7 +60,6 @@ public final class KeySpace {
     final KeyUndoRecorder undo;
     final SlabAllocator entrySlab;
 
-    private final RestoreListener restoreListener;
     private final SlabAllocator segmentSlab;
     private final SlabAllocator deadlineSlab;
     /** Flushed content that is not freed yet. */
@@ -81,12 +72,7 @@ public final class KeySpace {
     /** The number of flushes that were not rolled back. A flush takes all blocks of {@link #entrySlab} with it. */
     long flushCount;
 
-    public KeySpace(
-            MixedPageHeap heap,
-            long hashSeed,
-            LruLfuClock accessClock,
-            UndoJournal journal,
-            RestoreListener restoreListener) {
+    public KeySpace(MixedPageHeap heap, long hashSeed, LruLfuClock accessClock, UndoJournal journal) {
         this.entrySlab = new SlabAllocator(heap);
         this.segmentSlab = new SlabAllocator(heap);
         this.deadlineSlab = new SlabAllocator(heap);
@@ -97,7 +83,6 @@ public final class KeySpace {
         this.pages = new BTreePageAllocator(heap);
         this.accessClock = accessClock;
         this.journal = journal;
-        this.restoreListener = restoreListener;
         this.undo = new KeyUndoRecorder(this, journal);
     }
 
@@ -247,17 +232,7 @@ public final class KeySpace {
     void restore(long hash, long entry) {
         removeIfPresent(hash, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
         table.insert(hash, track(hash, entry));
-        onRestored(hash, entry);
-    }
-
-    /** Tells the open images and the waiting clients that a rollback has restored an entry. */
-    void onRestored(long hash, long entry) {
         images.onRestored(table, hash, entry);
-        ValueType type = KeyValueEntry.type(entry);
-        if (type == ValueType.LIST || type == ValueType.SORTED_SET) {
-            byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
-            restoreListener.restored(this, DataTypeStore.Kind.KEY, name);
-        }
     }
 
     /**
@@ -566,7 +541,6 @@ public final class KeySpace {
             usedBytes.add(oldUsedBytes);
             expiringBytes.add(oldExpiringBytes);
             flushCount--;
-            restoreListener.restored(KeySpace.this, DataTypeStore.Kind.DATABASES, new byte[0]);
         }
 
         @Override

@@ -53,7 +53,7 @@ final class RangeBeforeImage implements UndoJournal.Entry {
             // The time only affects the access statistics, which are restored afterwards.
             long entry = keys.store(hash, slot, key, name.length, version, deadline, patch, /* now= */ 0);
             KeyValueEntry.setAccessStats(entry, accessStats);
-            keys.onRestored(hash, entry);
+            keys.images.onRestored(keys.table, hash, entry);
         }
     }
 }

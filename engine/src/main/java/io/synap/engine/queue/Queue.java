@@ -106,7 +106,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long scheduledDeadline = Long.MAX_VALUE;
 
     /** The {@linkplain UndoJournal#serial transaction} that has last saved a {@link BeforeImage}. */
-    long savedInTransaction;
+    long journalSerial;
 
     /**
      * The fields of a queue before a transaction. The backlog, the dead letters, the deduplication ids and the

@@ -156,19 +156,20 @@ public final class ShardQueueStore implements DataTypeStore {
     /** Saves the queue's fields to the open images and to the undo journal. */
     private void beforeChange(Queue queue) {
         memory.units.beforeChange(queue);
-        if (journal.isOpen() && queue.savedInTransaction != journal.serial()) {
+        if (journal.isOpen() && queue.journalSerial != journal.serial()) {
             saveToJournal(queue);
         }
     }
 
     /** This entry precedes those of the queue's messages, so it is rolled back when the whole queue is restored. */
     private void saveToJournal(Queue queue) {
-        queue.savedInTransaction = journal.serial();
+        queue.journalSerial = journal.serial();
         Queue.BeforeImage before = queue.new BeforeImage();
         journal.add(() -> {
             before.restore();
-            // A waiter may have inspected the queue while the transaction was paused.
-            rescheduleAndNotify(queue, /* mayReceiveMore= */ true);
+            schedule(queue, queue.nextDeadline());
+            // The restored messages are not new, so they wake nobody.
+            var _ = queue.backlog.getAndClearBecameReady();
         });
     }
 

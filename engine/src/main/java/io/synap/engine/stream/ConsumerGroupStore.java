@@ -304,7 +304,6 @@ final class ConsumerGroupStore {
                 roomGroups.unlink(group);
                 unregister(group);
                 freeLater(group);
-                rooms.notifyReady(group.room);
             });
         }
     }

@@ -59,6 +59,5 @@ final class GroupBeforeImage implements UndoJournal.Entry {
         group.redrive = redrive;
         group.throttle = throttle;
         store.schedule(group, scheduledDeadline);
-        group.room.store().notifyReady(group.room);
     }
 }

@@ -65,6 +65,5 @@ final class RoomBeforeImage implements UndoJournal.Entry {
         store.retention.scheduleAgeTrim(room, retentionDeadline);
         store.retention.compactor.setPending(room, isCompactionPending);
         store.historyFiles.candidates.onRoomChanged(room);
-        store.notifyReady(room);
     }
 }

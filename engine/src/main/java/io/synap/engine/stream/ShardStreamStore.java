@@ -570,7 +570,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /**
      * Wakes the clients that wait for this room. A notification names no database, so all waiting clients of the shard are
-     * woken if a timer, a move or a rollback has changed a room outside the selected database.
+     * woken if a timer or a move has changed a room outside the selected database.
      */
     void notifyReady(StreamRoom room) {
         if (room.database() == selectedDatabase) {

@@ -129,23 +129,6 @@ final class QueueRollbackTest {
     }
 
     @Test
-    void rollbackOfAReceiveWakesTheWaitersOfTheQueue() {
-        try (QueueEngineFixture store = new QueueEngineFixture()) {
-            store.configure(Map.of());
-            long id = store.publish("a");
-            store.shard.openJournal();
-            QueueEngineFixture.Received undone = store.receiveOne("c");
-            store.ready.clear();
-
-            store.shard.rollBack();
-
-            assertThat(store.ready).containsExactly(QueueEngineFixture.QUEUE);
-            assertThat(store.receiveOne("d")).isEqualTo(undone);
-            assertThat(undone.id()).isEqualTo(id);
-        }
-    }
-
-    @Test
     void undonePurgeReturnsTheLeasedMessagesToAnOpenImageAndLeaksNothing() throws IOException {
         try (QueueEngineFixture store = new QueueEngineFixture();
                 QueueEngineFixture copy = new QueueEngineFixture()) {

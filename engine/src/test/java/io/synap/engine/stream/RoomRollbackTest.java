@@ -8,7 +8,6 @@ import io.synap.engine.RandomTestSeed;
 import io.synap.engine.RollbackTwins;
 import io.synap.engine.RollbackTwins.Step;
 import io.synap.engine.Shard;
-import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.Incarnations;
@@ -182,27 +181,6 @@ final class RoomRollbackTest {
     }
 
     @Test
-    void rollbackWakesTheReadersOfARoom() {
-        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
-            List<Bytes> woken = new ArrayList<>();
-            fixture.apply(append(3));
-            fixture.apply(createGroup());
-            fixture.engine.setReadinessListener((_, kind, name) -> {
-                assertThat(kind).isEqualTo(DataTypeStore.Kind.ROOM);
-                woken.add(Bytes.of(name));
-            });
-
-            for (Operation change : List.of(read(3), trimTo(0), new StreamOperation.Delete(ROOM))) {
-                fixture.shard.openJournal();
-                fixture.apply(change);
-                woken.clear();
-                fixture.shard.rollBack();
-                assertThat(woken).as("after %s", change).contains(ROOM);
-            }
-        }
-    }
-
-    @Test
     void rollbackRestoresTheThrottleOfAGroup() {
         try (RoomEngineFixture fixture = new RoomEngineFixture()) {
             fixture.apply(append(100));
@@ -223,22 +201,6 @@ final class RoomRollbackTest {
     private static boolean isReadAdmitted(RoomEngineFixture fixture) {
         return RoomEngineFixture.withEncoded(
                 read(1), operation -> fixture.shard.streams().throttleAndAdmit(operation, 1));
-    }
-
-    @Test
-    void rollbackInAnotherDatabaseWakesAllReadersOfTheShard() {
-        try (RoomEngineFixture fixture = new RoomEngineFixture()) {
-            List<DataTypeStore.Kind> kinds = new ArrayList<>();
-            fixture.apply(append(3));
-            fixture.shard.openJournal();
-            fixture.apply(trimTo(0));
-            fixture.engine.setReadinessListener((_, kind, _) -> kinds.add(kind));
-            fixture.shard.selectDatabase(1);
-
-            fixture.shard.rollBack();
-
-            assertThat(kinds).containsExactly(DataTypeStore.Kind.DATABASES);
-        }
     }
 
     @Test

@@ -3,9 +3,11 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.CollectionOperationWriter;
+import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.protocol.oplog.StreamOperation.Field;
@@ -31,6 +33,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.PrimitiveIterator;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -195,6 +198,33 @@ class LockedShardTest {
             assertThat(script.join().has("http_status")).isFalse();
         }
         assertThat(server.redis("XLEN", "beside")).isEqualTo(1L);
+    }
+
+    @Test
+    void rollbackWakesAWaiterThatHasSeenTheQueueOfThePausedTransactionEmpty() {
+        server.redis("QCREATE", "{held}queue");
+        server.redis("QPUBLISH", "{held}queue", "restored");
+        Bytes queue = Bytes.utf8("{held}queue");
+        var purge = new OperationBatch();
+        purge.add(new QueueOperation.Purge(queue, QueueOperation.PurgeScope.READY));
+        List<Runnable> attempts = new CopyOnWriteArrayList<>();
+        ShardAccessor access = node.newAccessor();
+        access.begin(1L << SHARD, true);
+        access.openJournal();
+        var _ = access.write(purge.operation(0), ShardAccessor.noSink());
+        ShardTransaction transaction = access.pause();
+        var waiter = node.waiters().add(Kind.QUEUE, List.of(queue.toArray()), attempts::add, () -> true);
+        try {
+            waiter.requeue();
+            assertThat(attempts).isEmpty();
+        } finally {
+            access.resume(transaction);
+            access.rollBack();
+            access.commit();
+            access.endBatch();
+            waiter.cancel();
+        }
+        assertThat(attempts).hasSize(1);
     }
 
     @Test
