@@ -1,6 +1,7 @@
 """Builds the request of a transaction, and reads its reply. It does no I/O."""
 
 import re
+from collections.abc import Callable
 from decimal import Decimal
 from typing import TypeAlias
 
@@ -41,8 +42,8 @@ _FAILED_STEP = re.compile(r"step (\d+) \(([^)]+)\)(?:, item (\d+))?: ")
 class TransactionBuilder:
     """A condition sees the writes of earlier steps. With `field`, it is about that field of a hash."""
 
-    def __init__(self, exact_values: bool) -> None:
-        self._steps = steps = Steps()
+    def __init__(self, exact_values: bool, on_step: Callable[[Fields], None]) -> None:
+        self._steps = steps = Steps(on_step)
         self._step_call = call = StepCaller(exact_values=exact_values)
         self._watches: dict[str, Fields] = {}
         self.kv = KvSteps(steps, StepKv(call))

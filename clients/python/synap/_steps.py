@@ -72,6 +72,7 @@ class StepKv(AsyncKv):
 class Steps:
     """The commands of a transaction, and the methods that wait for their results."""
 
+    on_append: Callable[[Fields], None]
     commands: list[Fields] = field(default_factory=list)
     is_open: bool = True
     _suspended: list[tuple[Coroutine[Any, Any, Any], Pending[Any], slice]] = field(default_factory=list)
@@ -84,6 +85,7 @@ class Steps:
         """Copies the payload, because the program can change its values before the commit."""
         self.check_open()
         self.commands.append({"command": name, "payload": copy.deepcopy(payload)})
+        self.on_append(self.commands[-1])
 
     def start(self, method: Callable[[], Coroutine[Any, Any, T]]) -> Pending[T]:
         self.check_open()

@@ -1,9 +1,16 @@
 """Transactions. The conformance suite has their retries, and runs them with both clients."""
 
+import asyncio
 import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from queue import Queue
+from typing import Any
 
 from synap import (
+    AsyncSynap,
+    AsyncTransaction,
     DecodeError,
     Delivery,
     Event,
@@ -18,7 +25,7 @@ from synap import (
 )
 from synap._builder import explain
 
-from .servers import LIMIT, ClientTest, until
+from .servers import LIMIT, ClientTest, eventually, until
 
 
 class TransactionTest(ClientTest):
@@ -202,3 +209,115 @@ class WorkerTransactionTest(ClientTest):
             overtaken.set()
             until(lambda: self.client.groups.committed_offset(self.name, 0) == 4)
         self.assertEqual(self.client.lists.range(f"{self.name}:seen"), ["2", "3"])
+
+
+def settle(tx: Transaction | AsyncTransaction, item: object) -> None:
+    if isinstance(item, Delivery):
+        tx.queues.ack(item)
+    elif isinstance(item, GroupDelivery):
+        tx.groups.ack(item)
+    elif isinstance(item, Event):
+        tx.commit_offset(item)
+
+
+class ReturnedHandlerTest(ClientTest):
+    """The handler of each kind of worker returns from its first attempt, whose transaction cannot commit."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.started: set[type] = set()
+        with self.client.transaction() as tx:
+            tx.queues.create(self.name, max_deliveries=1)
+            tx.queues.publish(self.name, "job")
+            tx.rooms.create(self.name)
+            tx.rooms.publish(self.name, "event")
+        self.client.groups.create_shared(self.name, "g", "first")
+        self.client.groups.create_exclusive(self.name, room=self.name)
+
+    def prepare(self, tx: Transaction | AsyncTransaction, item: object) -> bool:
+        """Returns whether this is the first attempt."""
+        if type(item) in self.started:
+            return False
+        self.started.add(type(item))
+        settle(tx, item)
+        tx.require_present("never set")
+        return True
+
+    def is_handled(self) -> bool:
+        return len(self.started) == 3 and self.client.groups.committed_offset(self.name, 0) == 1
+
+    def expect(self, error: type[Exception] | None, work: Callable[[], None]) -> None:
+        if error:
+            with self.assertLogs("synap") as logs:
+                work()
+            self.assertEqual([each.exc_info and each.exc_info[0] for each in logs.records], [error] * 3)
+        else:
+            with self.assertNoLogs("synap"):
+                work()
+        self.assertEqual(self.client.queues.stats(self.name)["dead_letters"], 1 if error else 0)
+
+    def run_blocking(self, error: type[Exception] | None, finish: Callable[[Transaction, object], object]) -> None:
+        client, name = self.client, self.name
+
+        def handle(item: object) -> None:
+            if self.prepare(tx := client.transaction(), item):
+                finish(tx, item)
+
+        def work() -> None:
+            with (
+                client.queues.worker(name, handle),
+                client.groups.worker(name, "g", handle),
+                client.groups.ordered_worker(name, handle),
+            ):
+                until(self.is_handled)
+
+        self.expect(error, work)
+
+    def run_asyncio(self, error: type[Exception] | None, finish: Callable[[AsyncTransaction], Any]) -> None:
+        async def work() -> None:
+            async def handle(item: object) -> None:
+                if self.prepare(tx := client.transaction(), item):
+                    await finish(tx)
+
+            async with (
+                AsyncSynap(self.server.url, timeout=LIMIT) as client,
+                client.queues.worker(self.name, handle),
+                client.groups.worker(self.name, "g", handle),
+                client.groups.ordered_worker(self.name, handle),
+            ):
+                await eventually(self.is_handled)
+
+        self.expect(error, lambda: asyncio.run(work()))
+
+    def test_forgotten_commit_fails_the_attempt(self) -> None:
+        self.run_blocking(RuntimeError, lambda tx, item: None)
+
+    def test_abort_on_another_thread_fails_the_attempt(self) -> None:
+        def finish(tx: Transaction, item: object) -> None:
+            with ThreadPoolExecutor() as pool:
+                pool.submit(tx.commit)
+
+        self.run_blocking(TransactionAbortedError, finish)
+
+    def test_caught_abort_does_not_fail_the_attempt(self) -> None:
+        self.run_blocking(None, lambda tx, item: self.assertRaises(TransactionAbortedError, tx.commit))
+
+    def test_discarded_transaction_does_not_matter_if_another_commits(self) -> None:
+        def finish(tx: Transaction, item: object) -> None:
+            with self.client.transaction() as other:
+                settle(other, item)
+
+        self.run_blocking(None, finish)
+
+    def test_asyncio_commit_in_flight_fails_the_attempt(self) -> None:
+        async def finish(tx: AsyncTransaction) -> None:
+            asyncio.create_task(tx.commit()).add_done_callback(lambda task: task.exception())
+
+        self.run_asyncio(TransactionAbortedError, finish)
+
+    def test_asyncio_caught_abort_does_not_fail_the_attempt(self) -> None:
+        async def finish(tx: AsyncTransaction) -> None:
+            with suppress(TransactionAbortedError):
+                await tx.commit()
+
+        self.run_asyncio(None, finish)

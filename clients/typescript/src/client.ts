@@ -1,6 +1,7 @@
 import { Calls } from './calls.js';
 import type { CommandOptions } from './envelope.js';
 import { type SynapError, checkOptions, closedError } from './errors.js';
+import type { HandlerTransactions } from './handler-transactions.js';
 import { type HttpOptions, bodyOf, httpChannel, request } from './http.js';
 import { Link, type Message, type State, type StateListener } from './link.js';
 import { type SynapOptions, clientOptionsOf, settingsOf } from './options.js';
@@ -14,8 +15,14 @@ const HTTP_OPTIONS = 'query body headers signal timeoutMs';
 
 /** Commands, subscriptions and HTTP requests. It opens its WebSocket when a command or a subscription needs it. */
 export class SynapCore {
-  /** The workers that `close` stops. They learn the steps of each committed transaction. */
-  readonly workers = new Set<{ close(): Promise<void>; committed?(steps: readonly Step[]): void }>();
+  /** The workers that `close` stops. */
+  readonly workers = new Set<{
+    close(): Promise<void>;
+    /** Returns the handler calls whose items a transaction settles with these steps, or with this event's offset. */
+    handlersOf?(steps: readonly Step[], event?: object): HandlerTransactions[];
+    /** Receives the steps of each committed transaction. */
+    committed?(steps: readonly Step[]): void;
+  }>();
   /** The option of this name. */
   readonly exactValues: boolean;
   readonly #link: Link;

@@ -1,5 +1,6 @@
 import type { SynapCore } from './client.js';
 import { SynapError, handlerFailed, invalid, messageOf, positive } from './errors.js';
+import { HandlerTransactions } from './handler-transactions.js';
 import { randomId } from './json.js';
 import { type Step, settledReceipts } from './transaction-wire.js';
 import {
@@ -49,6 +50,7 @@ export interface Held<D> {
   settling?: boolean;
   /** A transaction of its handler has settled the delivery. */
   committed?: boolean;
+  transactions?: HandlerTransactions;
 }
 
 /** After a nack in a transaction, the next delivery can arrive while the handler runs. */
@@ -107,6 +109,13 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     this.#family = family;
     this.#place = place;
     this.#handler = handler;
+  }
+
+  handlersOf(steps: readonly Step[]): HandlerTransactions[] {
+    const receipts = settledReceipts(steps, this.#family, this.#place);
+    if (receipts.size === 0) return [];
+    const jobs = [...this.held.values()].filter((job) => receipts.has(job.handled?.receipt));
+    return jobs.flatMap((job) => job.transactions ?? []);
   }
 
   /** Notes the deliveries that a transaction has settled. */
@@ -277,7 +286,8 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     const { latest, controller } = job;
     const overdue = () => new SynapError('LEASE_LOST', `the handler of ${latest.receipt} runs longer than leaseMaxMs`);
     try {
-      const handler = (signal: AbortSignal) => this.#handler(latest, signal);
+      const transactions = (job.transactions = new HandlerTransactions());
+      const handler = (signal: AbortSignal) => transactions.run(() => this.#handler(latest, signal));
       const value = await runHandler(handler, controller, this.#leaseMaxMs, overdue, this.#finished.signal);
       return job.postponeMs === undefined ? (this.successOf?.(value) ?? ['ack']) : postponement(job.postponeMs);
     } catch (thrown) {

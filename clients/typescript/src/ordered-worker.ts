@@ -2,6 +2,7 @@ import type { SynapCore } from './client.js';
 import { SynapError, handlerFailed, positive } from './errors.js';
 import { type RoomEvent, eventOf } from './events.js';
 import { only } from './fields.js';
+import { HandlerTransactions } from './handler-transactions.js';
 import { randomId } from './json.js';
 import { onAbort } from './options.js';
 import { REQUIRE, type Step, TransactionAbortedError } from './transaction-wire.js';
@@ -47,6 +48,8 @@ interface Reader {
   running?: Promise<void>;
   /** The event that is in the handler. */
   event?: RoomEvent;
+  /** The transactions of the last attempt. */
+  transactions?: HandlerTransactions;
   /** The commit of the worker or of a transaction; it never rejects. Two at once could move the offset back. */
   committing?: Promise<unknown>;
 }
@@ -74,6 +77,11 @@ export class OrderedWorker<T> extends WorkerLoop {
     this.#handler = handler;
     this.#attempts = options.attempts === undefined ? Infinity : positive('attempts', options.attempts);
     this.#attemptMaxMs = positive('attemptMaxMs', options.attemptMaxMs ?? 3_600_000);
+  }
+
+  handlersOf(_: readonly Step[], event?: object): HandlerTransactions[] {
+    if (!event) return [];
+    return [...this.#readers.values()].flatMap((each) => (each.event === event && each.transactions) || []);
   }
 
   /** Returns nothing unless a handler of this worker has the event. */
@@ -257,9 +265,9 @@ export class OrderedWorker<T> extends WorkerLoop {
     const controller = new AbortController();
     const unwatch = onAbort(reader.abandon.signal, () => controller.abort());
     const overdue = () => new SynapError('DEADLINE_PASSED', `the handler of ${event.id} runs longer than attemptMaxMs`);
-    return runHandler((signal) => this.#handler(event, signal), controller, this.#attemptMaxMs, overdue).finally(
-      unwatch,
-    );
+    const transactions = (reader.transactions = new HandlerTransactions());
+    const handler = (signal: AbortSignal) => transactions.run(() => this.#handler(event, signal));
+    return runHandler(handler, controller, this.#attemptMaxMs, overdue).finally(unwatch);
   }
 
   async #offsets(): Promise<Map<number, number | null>> {

@@ -1,11 +1,13 @@
 import type { SynapCore } from './client.js';
 import { Collection, itemOf } from './collection.js';
 import { type CommandOptions, checkNumbers } from './envelope.js';
-import { SynapError, invalid } from './errors.js';
+import { SynapError, invalid, messageOf } from './errors.js';
 import type { RoomEvent } from './events.js';
 import { type Fields, camel } from './fields.js';
 import { Groups } from './groups.js';
+import { WatchedPromise } from './handler-transactions.js';
 import { Hashes } from './hashes.js';
+import { RawJson, stringifyJson } from './json.js';
 import { Kv } from './kv.js';
 import { Limits } from './limits.js';
 import { Lists } from './lists.js';
@@ -69,6 +71,8 @@ export class Transaction {
   /** The calls that have added no step. They have nothing to do, or an invalid argument. */
   readonly #unsent: Promise<unknown>[] = [];
   #offset: OffsetCommit | undefined;
+  /** The event whose offset it commits. */
+  #event: RoomEvent | undefined;
   #isOpen = true;
 
   private constructor(synap: SynapCore) {
@@ -89,21 +93,20 @@ export class Transaction {
   }
 
   /** As `Synap.transaction`, for a `SynapCore`. */
-  static async run<R extends TransactionResults>(
+  static run<R extends TransactionResults>(
     synap: SynapCore,
     build: (transaction: Transaction) => R,
     call?: CommandOptions,
   ): Promise<Committed<R>> {
     const transaction = new Transaction(synap);
-    let wanted: R;
-    try {
-      wanted = transaction.#build(build);
-      transaction.#results.resolve(await transaction.#commit(call));
-    } catch (error) {
-      transaction.#results.reject(error);
-      throw error;
-    }
-    return (wanted && (await Promise.all(wanted))) as Committed<R>;
+    const result = transaction.#run(build, call);
+    const handlers = [...synap.workers]
+      .flatMap((worker) => worker.handlersOf?.(transaction.#steps, transaction.#event) ?? [])
+      .filter((each) => each.isRunning);
+    if (handlers.length === 0) return result;
+    const watched = new WatchedPromise<Committed<R>>((resolve) => resolve(result));
+    for (const each of handlers) each.add(transaction.#results.promise, watched);
+    return watched;
   }
 
   /** Adds any command that can be a step. */
@@ -162,6 +165,23 @@ export class Transaction {
       if (worker instanceof OrderedWorker) this.#offset ??= worker.offsetCommit(event);
     }
     if (!this.#offset) throw new SynapError('STALE_GENERATION', `no ordered worker of this client has ${event.id}`);
+    this.#event = event;
+  }
+
+  /** It calls `build` before it returns. */
+  async #run<R extends TransactionResults>(
+    build: (transaction: Transaction) => R,
+    call: CommandOptions | undefined,
+  ): Promise<Committed<R>> {
+    let wanted: R;
+    try {
+      wanted = this.#build(build);
+      this.#results.resolve(await this.#commit(call));
+    } catch (error) {
+      this.#results.reject(error);
+      throw error;
+    }
+    return (wanted && (await Promise.all(wanted))) as Committed<R>;
   }
 
   #build<R>(build: (transaction: Transaction) => R): R {
@@ -208,7 +228,7 @@ export class Transaction {
   #append(command: string, payload: object): number {
     this.#checkOpen();
     checkNumbers(payload);
-    return this.#steps.push({ command, payload: payload as Fields }) - 1;
+    return this.#steps.push({ command, payload: snapshotOf(payload) }) - 1;
   }
 
   #watched(kind: string): Record<string, unknown> {
@@ -239,6 +259,19 @@ export class Transaction {
         };
       },
     });
+  }
+}
+
+/** Copies the arguments of a step, because the program can change them before the transaction is sent. */
+function snapshotOf(payload: object): Fields {
+  const copy = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(copy);
+    return typeof value === 'object' && value !== null ? new RawJson(stringifyJson(value)) : value;
+  };
+  try {
+    return Object.fromEntries(Object.entries(payload).map(([name, value]) => [name, copy(value)]));
+  } catch (error) {
+    throw invalid(`the arguments are not JSON: ${messageOf(error)}`, error);
   }
 }
 

@@ -168,3 +168,64 @@ test('an ordered worker skips the events that another member has committed', asy
   overtaken.open();
   expect(await seenAtTheEnd()).toEqual([2, 3]);
 });
+
+type Handling = (synap: Synap, settle: (tx: Transaction) => unknown) => unknown;
+const aborting: (...args: Parameters<Handling>) => Promise<unknown> = (synap, settle) =>
+  synap.transaction((tx) => [settle(tx), tx.requirePresent('never set')]);
+
+test.each<[string, boolean, Handling]>([
+  ['is in flight', true, (...args) => void aborting(...args)],
+  ['is in flight with a callback', true, (...args) => void aborting(...args).catch(() => {})],
+  [
+    'has aborted unobserved',
+    true,
+    async (synap, settle) => {
+      let step!: Promise<unknown>;
+      void aborting(synap, (tx) => [settle(tx), (step = tx.kv.get('never set'))]);
+      await failure(step);
+    },
+  ],
+  ['has aborted, which the handler has caught', false, (...args) => failure(aborting(...args))],
+  [
+    'is replaced by one that commits',
+    false,
+    (synap, settle) => {
+      void aborting(synap, settle);
+      void synap.transaction((tx) => [settle(tx)]);
+    },
+  ],
+])('a handler returns while its transaction %s; the attempt fails: %s', async (_, fails, handling) => {
+  const synap = client();
+  const { group, seenAtTheEnd } = await orderedGroup(synap, 1);
+  await synap.queues.create(group, { maxDeliveries: 1 });
+  await synap.queues.publish(group, 'job');
+  await synap.groups.createShared(group, 'g', { from: 'first' });
+  const [started, causes] = [new Set<string>(), [] as unknown[]];
+  const options = { onError: (error: SynapError) => void causes.push((error.cause as SynapError | undefined)?.code) };
+  const firstAttempt = (worker: string, settle: (tx: Transaction) => unknown) =>
+    !started.has(worker) && started.add(worker) && handling(synap, settle);
+  const workers = [
+    synap.queues.worker(group, (each) => firstAttempt('queue', (tx) => tx.queues.ack(each)), options),
+    synap.groups.worker(group, 'g', (each) => firstAttempt('shared', (tx) => tx.groups.ack(each)), options),
+    synap.groups.orderedWorker(group, (each) => firstAttempt('ordered', (tx) => tx.commitOffset(each)), options),
+  ];
+  await expect.poll(() => started.size).toBe(3);
+  await seenAtTheEnd();
+  await Promise.all(workers.map((each) => each.close()));
+  expect(causes).toEqual(range(fails ? 3 : 0).map(() => 'TRANSACTION_ABORTED'));
+  expect((await synap.queues.stats(group)).deadLetters).toBe(fails ? 1 : 0);
+});
+
+test('a step keeps the arguments that it was given', async () => {
+  const [synap, room] = [client(), name()];
+  const args = { key: '', value: { seats: [0n] } };
+  await synap.transaction((tx) => {
+    for (const seat of [1n, 2n ** 60n + 1n]) {
+      args.key = `${room}:${seat}`;
+      args.value.seats[0] = seat;
+      void tx.command('kv.set', args);
+    }
+  });
+  expect(await synap.kv.get(`${room}:1`)).toBe('{"seats":[1]}');
+  expect(await synap.kv.get(args.key)).toBe('{"seats":[1152921504606846977]}');
+});

@@ -4,7 +4,7 @@ import math
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
@@ -21,7 +21,8 @@ from ..errors import (
 )
 from ..events import Event
 from ._caller import AsyncCaller
-from ._runtime import AsyncCondition, AsyncFlag, AsyncHandler, AsyncTask, call_handler
+from ._handler_transactions import AsyncHandlerTransactions, AsyncOutcome
+from ._runtime import AsyncCondition, AsyncFlag, AsyncHandler, AsyncTask
 from .rooms import read_event
 from .subscription import AsyncSubscription
 from .worker import HUNG_HANDLERS_MAX, AsyncWorker
@@ -43,6 +44,8 @@ class _Partition:
     """Whether another reader has replaced this one."""
     event: Event | None = None
     """The event that is in the handler."""
+    transactions: AsyncHandlerTransactions = field(default_factory=AsyncHandlerTransactions)
+    """The transactions of the last attempt."""
     is_committing: bool = False
     """Whether the worker or a transaction is committing. Two commits at once could move the offset back."""
 
@@ -121,10 +124,13 @@ class AsyncOrderedWorker(AsyncWorker):
         self._changed = AsyncCondition()
         self._start(self._work)
 
-    def _offset_commit(self, event: Event) -> AsyncOffsetCommit | None:
-        """Returns None unless a handler of this worker has the event."""
+    def _offset_commit(self, event: Event, outcome: AsyncOutcome) -> AsyncOffsetCommit | None:
+        """Returns None unless a handler of this worker has the event. That attempt then depends on the outcome."""
         partition = next((each for each in self._partitions if each.event is event), None)
-        return AsyncOffsetCommit(self, partition, event) if partition else None
+        if partition is None:
+            return None
+        partition.transactions.add(outcome)
+        return AsyncOffsetCommit(self, partition, event)
 
     async def _work(self) -> None:
         failures = 0
@@ -284,8 +290,8 @@ class AsyncOrderedWorker(AsyncWorker):
                 await over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
-            partition.event = event
-            _, failure = await call_handler(self._handler, event)
+            partition.event, partition.transactions = event, AsyncHandlerTransactions()
+            _, failure = await partition.transactions.call(self._handler, event)
             partition.event, partition.attempt_ends = None, math.inf
             if partition.error:
                 return False

@@ -5,7 +5,9 @@ from .._values import Fields, Json
 from ..errors import RejectedError, SynapError
 from ..events import Event
 from ._caller import AsyncCaller
+from ._handler_transactions import AsyncOutcome
 from ._ordered_worker import AsyncOffsetCommit, AsyncOrderedWorker
+from .worker import AsyncLeaseWorker
 
 
 class AsyncTransaction(TransactionBuilder):
@@ -16,9 +18,10 @@ class AsyncTransaction(TransactionBuilder):
     """
 
     def __init__(self, call: AsyncCaller) -> None:
-        super().__init__(call.exact_values)
+        super().__init__(call.exact_values, self._on_step)
         self._call = call
         self._offset: AsyncOffsetCommit | None = None
+        self._outcome = AsyncOutcome()
 
     def commit_offset(self, event: Event) -> None:
         """In the handler of an ordered worker: commits the offset after its event, unless another member has."""
@@ -27,7 +30,7 @@ class AsyncTransaction(TransactionBuilder):
             raise ValueError("a transaction commits the offset of one event")
         with self._call.link.lock:
             workers = [each for each in self._call.link.workers if isinstance(each, AsyncOrderedWorker)]
-        self._offset = next(filter(None, (each._offset_commit(event) for each in workers)), None)
+        self._offset = next(filter(None, (each._offset_commit(event, self._outcome) for each in workers)), None)
         if self._offset is None:
             raise RejectedError("STALE_GENERATION", f"no ordered worker of this client is handling {event.id}")
 
@@ -35,12 +38,24 @@ class AsyncTransaction(TransactionBuilder):
         """Raises TransactionAbortedError if a condition does not hold, or the error of the step that has failed."""
         self._steps.check_open()
         self._steps.is_open = False
+        self._outcome.is_sent = True
         try:
             results = await self._offset.run(self._send) if self._offset else await self._send([])
         except BaseException as error:
-            self._steps.fail(error)
+            self._fail(error)
             raise
+        self._outcome.end(None)
         self._steps.complete(results)
+
+    def _fail(self, error: BaseException) -> None:
+        self._outcome.end(error)
+        self._steps.fail(error)
+
+    def _on_step(self, step: Fields) -> None:
+        with self._call.link.lock:
+            workers = [each for each in self._call.link.workers if isinstance(each, AsyncLeaseWorker)]
+        for worker in workers:
+            worker._on_step(step, self._outcome)
 
     async def _send(self, last_steps: list[Fields]) -> list[Json]:
         try:
@@ -54,6 +69,6 @@ class AsyncTransaction(TransactionBuilder):
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if self._steps.is_open and error:
-            self._steps.fail(error)
+            self._fail(error)
         elif self._steps.is_open:
             await self.commit()

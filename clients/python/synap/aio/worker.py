@@ -17,6 +17,7 @@ from .._options import pause
 from .._values import Duration, Fields, millis, seconds
 from ..errors import InvalidRequestError, PermanentFailure, Postpone, SynapError
 from ._caller import AsyncCaller
+from ._handler_transactions import AsyncHandlerTransactions, AsyncOutcome
 from ._leases import AsyncLeases, D
 from ._runtime import (
     AsyncCancellation,
@@ -25,7 +26,6 @@ from ._runtime import (
     AsyncHandler,
     AsyncQueue,
     AsyncTask,
-    call_handler,
     check_handler,
 )
 
@@ -141,6 +141,7 @@ class Attempt(Generic[D]):
     postponed: Postpone | None = None
     """Set by `postpone` of the delivery. It takes effect when the handler returns."""
     cancellation: AsyncCancellation = field(default_factory=AsyncCancellation)
+    transactions: AsyncHandlerTransactions = field(default_factory=AsyncHandlerTransactions)
 
 
 class AsyncLeaseWorker(AsyncWorker, Generic[D]):
@@ -197,11 +198,19 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
                 self._link.calls.commit_listeners.discard(self._on_commit)
             await self._settle_all("nack", [each.delivery for each in unfinished if not each.is_settled], release=True)
 
+    def _on_step(self, step: Fields, outcome: AsyncOutcome) -> None:
+        """Notes a transaction that has got a step to settle a delivery."""
+        for attempt in self._settled_by([step]):
+            attempt.transactions.add(outcome)
+
     def _on_commit(self, steps: list[Fields]) -> None:
         """Notes the deliveries that a transaction has settled. It has the lock of the link, so it takes no other."""
+        for attempt in self._settled_by(steps):
+            attempt.is_settled = True
+
+    def _settled_by(self, steps: list[Fields]) -> list[Attempt[D]]:
         receipts = settled_receipts(steps, self._leases._family, self._source)
-        for attempt in self._held.copy() if receipts else ():
-            attempt.is_settled |= attempt.delivery.receipt in receipts
+        return [each for each in self._held.copy() if each.delivery.receipt in receipts] if receipts else []
 
     def _add_runner(self) -> None:
         number = next(self._runner_numbers)
@@ -267,7 +276,7 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
             if attempt not in self._held:
                 return
             attempt.runner = runner
-        result, failure = await call_handler(self._call_handler, attempt, attempt.cancellation)
+        result, failure = await attempt.transactions.call(self._call_handler, attempt, attempt.cancellation)
         if isinstance(failure, Postpone) and "queue" in self._source:
             attempt.postponed, failure = failure, None
         if failure is not None and not attempt.cancellation.is_set():

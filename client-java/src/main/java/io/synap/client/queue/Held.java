@@ -1,5 +1,6 @@
 package io.synap.client.queue;
 
+import io.synap.client.transport.HandlerTransactions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,8 @@ final class Held<T> {
     boolean isFailureCounted;
     /** Replaces {@code queue.ack}; null for a plain message. Set before the handler ends, and read without the lock. */
     volatile LeasedMessage.@Nullable Acknowledgement acknowledgement;
+    /** The transactions of its handler; null while it has none. Read without the lock. */
+    volatile @Nullable HandlerTransactions transactions;
 
     Held(Delivery<T> delivery, long leaseEndsNanos) {
         this.delivery = delivery;

@@ -1,6 +1,8 @@
 package io.synap.client.queue;
 
 import io.synap.client.callback.MonitorCondition;
+import io.synap.client.transport.HandlerTransactions;
+import io.synap.client.transport.TransactionOutcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -8,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -152,11 +155,26 @@ final class InHand<T> {
     /** Finds the message whose handler has got the delivery with this receipt, {@code messageId-deliveryNumber}. */
     synchronized Optional<Held<T>> findRunning(String receipt) {
         int end = receipt.indexOf('-');
-        // The server has accepted the receipt, so it starts with a number.
-        long messageId = Long.parseLong(end < 0 ? receipt : receipt.substring(0, end));
+        long messageId;
+        try {
+            messageId = Long.parseLong(end < 0 ? receipt : receipt.substring(0, end));
+        } catch (NumberFormatException malformed) {
+            // The server refuses such a receipt.
+            return Optional.empty();
+        }
         return Optional.ofNullable(inFlight.get(messageId))
                 .filter(item -> item.state == Held.State.RUNNING
                         && (end < 0 || item.delivery.receipt().equals(receipt)));
+    }
+
+    /** Notes a transaction that has a step to settle this receipt, if a handler has its message. */
+    synchronized void addTransaction(String receipt, TransactionOutcome outcome) {
+        findRunning(receipt).ifPresent(item -> {
+            HandlerTransactions transactions =
+                    Objects.requireNonNullElseGet(item.transactions, HandlerTransactions::new);
+            transactions.add(outcome);
+            item.transactions = transactions;
+        });
     }
 
     /** Marks the message as processed; returns the receipt for the ack. */

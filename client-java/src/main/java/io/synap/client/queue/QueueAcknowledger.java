@@ -7,6 +7,7 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
+import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Utf8Text;
@@ -117,15 +118,26 @@ final class QueueAcknowledger<T> implements Settling<Held<T>>, TransactionPartic
         acks.addAll(done);
     }
 
+    @Override
+    public void stepAdded(Step step, TransactionOutcome outcome) {
+        settledReceipts(step).forEach(receipt -> inFlightTracker.addTransaction(receipt, outcome));
+    }
+
     /** Forgets the messages that a transaction has settled, so that they are neither extended nor settled again. */
     @Override
     public void committed(List<Step> steps) {
         for (Step step : steps) {
-            List<String> receipts = step.settledReceipts("queue");
-            if (!receipts.isEmpty() && step.arguments().get("queue").text().equals(queue)) {
-                receipts.forEach(receipt -> inFlightTracker.findRunning(receipt).ifPresent(this::forget));
+            for (String receipt : settledReceipts(step)) {
+                inFlightTracker.findRunning(receipt).ifPresent(this::forget);
             }
         }
+    }
+
+    private List<String> settledReceipts(Step step) {
+        List<String> receipts = step.settledReceipts("queue");
+        return receipts.isEmpty() || step.arguments().get("queue").textIfAny().equals(Optional.of(queue))
+                ? receipts
+                : List.of();
     }
 
     private void forget(Held<T> item) {

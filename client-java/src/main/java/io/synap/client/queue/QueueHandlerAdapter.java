@@ -2,10 +2,13 @@ package io.synap.client.queue;
 
 import io.synap.client.error.SynapClientException;
 import io.synap.client.work.Handler;
+import io.synap.client.work.TransactionWait;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /**
  * Passes messages to the application's handler, except those that cannot be decoded or need no processing any more.
@@ -26,6 +29,24 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
 
     @Override
     public CompletionStage<?> handle(List<Held<T>> items) throws Exception {
+        try {
+            return afterTransactions(callHandler(items), items);
+        } catch (BatchFailureException partial) {
+            // The messages that it does not name are acknowledged, so their transactions must succeed.
+            Set<Long> failed =
+                    partial.failed().stream().map(Delivery::messageId).collect(Collectors.toSet());
+            List<Held<T>> others = items.stream()
+                    .filter(each -> !failed.contains(each.delivery.messageId()))
+                    .toList();
+            return afterTransactions(SKIPPED, others).thenCompose(done -> CompletableFuture.failedStage(partial));
+        }
+    }
+
+    private CompletionStage<?> afterTransactions(CompletionStage<?> handled, List<Held<T>> items) {
+        return TransactionWait.after(handled, items, each -> each.transactions);
+    }
+
+    private CompletionStage<?> callHandler(List<Held<T>> items) throws Exception {
         if (items.size() == 1) {
             return handle(items.get(0));
         }

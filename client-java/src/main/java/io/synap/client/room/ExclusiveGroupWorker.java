@@ -7,6 +7,7 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
@@ -435,9 +436,9 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner, Tr
     }
 
     @Override
-    public Optional<OffsetCommit> offsetCommit(Object event) {
+    public Optional<OffsetCommit> offsetCommit(Object event, TransactionOutcome outcome) {
         return allProcessors().stream()
-                .flatMap(processor -> processor.offsetCommit(event, committer).stream())
+                .flatMap(processor -> processor.offsetCommit(event, outcome, committer).stream())
                 .findFirst();
     }
 

@@ -2,6 +2,8 @@ package io.synap.client.room;
 
 import io.synap.client.callback.MonitorCondition;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.HandlerTransactions;
+import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant.OffsetCommit;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +53,8 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** The event that is in the handler; null between attempts. */
     private @Nullable RoomEvent<T> runningEvent;
+    /** The transactions of the running attempt; null while it has none. */
+    private @Nullable HandlerTransactions transactions;
     /** The offset that a transaction of the handler has committed last. */
     private long transactionOffset = -1;
 
@@ -180,19 +185,37 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 }
                 setRunningEvent(event);
                 var unused = handler.handle(List.of(event));
+                return awaitTransactions();
             } finally {
                 setRunningEvent(null);
                 worker.releaseHandlerPermit();
             }
-            return null;
         } catch (Throwable e) {
             // Any exception, even an interrupt, leads to a retry unless the processor is stopped.
             return e;
         }
     }
 
+    /** Returns the failure of the transactions of a handler that has returned, or null. */
+    private @Nullable Throwable awaitTransactions() throws InterruptedException {
+        HandlerTransactions added;
+        synchronized (this) {
+            added = transactions;
+            setRunningEvent(null);
+        }
+        try {
+            if (added != null) {
+                added.await().get();
+            }
+            return null;
+        } catch (ExecutionException e) {
+            return e.getCause();
+        }
+    }
+
     private synchronized void setRunningEvent(@Nullable RoomEvent<T> event) {
         runningEvent = event;
+        transactions = null;
     }
 
     private synchronized boolean isCommitted(RoomEvent<?> event) {
@@ -201,11 +224,16 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** Returns empty unless the handler has this event. */
     @SuppressWarnings("ReferenceEquality") // the worker of another group has an equal event
-    synchronized Optional<OffsetCommit> offsetCommit(Object candidate, OffsetCommitter committer) {
+    synchronized Optional<OffsetCommit> offsetCommit(
+            Object candidate, TransactionOutcome outcome, OffsetCommitter committer) {
         RoomEvent<T> event = runningEvent;
         if (event == null || event != candidate) {
             return Optional.empty();
         }
+        if (transactions == null) {
+            transactions = new HandlerTransactions();
+        }
+        transactions.add(outcome);
         return Optional.of(send -> {
             if (isAbandoned() || isCommitted(event)) {
                 return CompletableFuture.failedStage(SynapClientException.ofServer(

@@ -4,11 +4,14 @@ import io.synap.client.callback.HandlerErrorText;
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.HandlerTransactions;
+import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.work.Batches;
 import io.synap.client.work.Handler;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Settling;
+import io.synap.client.work.TransactionWait;
 import io.synap.client.work.WorkerListener;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +36,8 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>>, Tr
     private final Batches<GroupDelivery<T>> extensions;
     /** By the receipt of each event in a handler: whether a transaction has settled it. */
     private final Map<String, Boolean> running = new ConcurrentHashMap<>();
+    /** By receipt, for those events in a handler that have transactions. */
+    private final Map<String, HandlerTransactions> transactions = new ConcurrentHashMap<>();
 
     SharedGroupAcknowledger(SharedGroup<T> group, Duration lease, WorkerListener listener) {
         this.group = group;
@@ -48,25 +53,38 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>>, Tr
     Handler<GroupDelivery<T>> tracking(Handler<GroupDelivery<T>> handler) {
         return items -> {
             items.forEach(each -> running.put(each.receipt(), false));
-            return handler.handle(items);
+            return TransactionWait.after(handler.handle(items), items, each -> transactions.get(each.receipt()));
         };
     }
 
     @Override
-    public void committed(List<Step> steps) {
-        for (Step step : steps) {
-            List<String> receipts = step.settledReceipts("stream");
-            if (!receipts.isEmpty() && group.isNamedBy(step.arguments())) {
-                receipts.forEach(receipt -> running.replace(receipt, true));
-            }
+    public void stepAdded(Step step, TransactionOutcome outcome) {
+        for (String receipt : settledReceipts(step)) {
+            // This is atomic with the removal from `running`, so no entry outlasts its handler.
+            running.computeIfPresent(receipt, (key, isSettled) -> {
+                transactions.computeIfAbsent(key, absent -> new HandlerTransactions()).add(outcome);
+                return isSettled;
+            });
         }
+    }
+
+    @Override
+    public void committed(List<Step> steps) {
+        steps.forEach(step -> settledReceipts(step).forEach(receipt -> running.replace(receipt, true)));
+    }
+
+    private List<String> settledReceipts(Step step) {
+        List<String> receipts = step.settledReceipts("stream");
+        return receipts.isEmpty() || group.isNamedBy(step.arguments()) ? receipts : List.of();
     }
 
     /** Forgets events whose handler has ended, and returns those that no transaction has settled. */
     private List<GroupDelivery<T>> unsettled(List<GroupDelivery<T>> items) {
-        return items.stream()
+        List<GroupDelivery<T>> unsettled = items.stream()
                 .filter(each -> !Boolean.TRUE.equals(running.remove(each.receipt())))
                 .toList();
+        items.forEach(each -> transactions.remove(each.receipt()));
+        return unsettled;
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * The transport of the families in a transaction. It keeps their calls as steps, and answers them after the commit.
@@ -21,7 +22,13 @@ final class StepRecorder implements Transport {
     /** By the index of their step. A condition has no call. */
     private final Map<Integer, Call<?>> calls = new LinkedHashMap<>();
 
+    private final Consumer<Step> onStep;
+
     private volatile boolean isOpen = true;
+
+    StepRecorder(Consumer<Step> onStep) {
+        this.onStep = onStep;
+    }
 
     @Override
     public void send(Call<?> call) {
@@ -33,7 +40,9 @@ final class StepRecorder implements Transport {
 
     void add(String command, Arguments arguments) {
         ensureOpen();
-        steps.add(new Step(command, arguments));
+        Step step = new Step(command, arguments);
+        onStep.accept(step);
+        steps.add(step);
     }
 
     void ensureOpen() {

@@ -22,6 +22,7 @@ import io.synap.client.room.Rooms;
 import io.synap.client.room.Topics;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
+import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant.OffsetCommit;
 import io.synap.client.transport.TransactionParticipant.Step;
 import io.synap.client.wire.Arguments;
@@ -56,7 +57,8 @@ public final class Transaction {
 
     private final Caller caller;
     private final Executor executor;
-    private final StepRecorder recorder = new StepRecorder();
+    private final TransactionOutcome outcome = new TransactionOutcome();
+    private final StepRecorder recorder;
     private final Caller stepCaller;
     private final Map<String, Long> watchedVersions = new LinkedHashMap<>();
     private final Map<String, Long> watchedOffsets = new LinkedHashMap<>();
@@ -66,6 +68,8 @@ public final class Transaction {
     public Transaction(Caller caller, Executor executor) {
         this.caller = caller;
         this.executor = executor;
+        this.recorder =
+                new StepRecorder(step -> caller.participants().forEach(worker -> worker.stepAdded(step, outcome)));
         this.stepCaller = new Caller(recorder, caller.deadline(), List.of());
     }
 
@@ -190,7 +194,7 @@ public final class Transaction {
             throw new IllegalStateException("a transaction commits the offset of one event");
         }
         offsetCommit = caller.participants().stream()
-                .flatMap(worker -> worker.offsetCommit(event).stream())
+                .flatMap(worker -> worker.offsetCommit(event, outcome).stream())
                 .findFirst()
                 .orElseThrow(() -> SynapClientException.ofServer(
                         ErrorCode.STALE_GENERATION.name(), "no ordered worker of this client has " + event.id()));
@@ -202,17 +206,19 @@ public final class Transaction {
      */
     public CompletionStage<Void> commit() {
         List<Step> steps = recorder.end();
-        CompletionStage<?> outcome =
+        CompletionStage<?> response =
                 offsetCommit == null ? send(steps, List.of()) : offsetCommit.run(last -> send(steps, last));
-        CompletableFuture<Void> committed = Caller.newFuture();
-        var unused = outcome.whenComplete((done, failure) -> {
+        CompletableFuture<Void> committed = outcome.markSent();
+        var unused = response.whenComplete((done, failure) -> {
             if (failure == null) {
+                outcome.end(null);
                 committed.complete(null);
                 return;
             }
             SynapClientException reason = Caller.cause(failure) instanceof SynapClientException known
                     ? TransactionReply.explain(known)
                     : SynapClientException.of(ClientFault.PROTOCOL_BROKEN, failure.toString(), failure);
+            outcome.end(reason);
             recorder.fail(reason);
             committed.completeExceptionally(reason);
         });

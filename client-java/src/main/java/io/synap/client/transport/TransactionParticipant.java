@@ -38,11 +38,14 @@ public interface TransactionParticipant {
         CompletionStage<?> run(Function<List<Step>, CompletionStage<?>> send);
     }
 
+    /** Receives each step when it is added to a transaction. The server has not validated it. */
+    default void stepAdded(Step step, TransactionOutcome outcome) {}
+
     /** Receives the steps of a committed transaction, before the client reads any later response. */
     default void committed(List<Step> steps) {}
 
-    /** Returns empty unless a handler of this worker has the event. */
-    default Optional<OffsetCommit> offsetCommit(Object event) {
+    /** Returns empty unless a handler of this worker has the event. That attempt then depends on the outcome. */
+    default Optional<OffsetCommit> offsetCommit(Object event, TransactionOutcome outcome) {
         return Optional.empty();
     }
 }

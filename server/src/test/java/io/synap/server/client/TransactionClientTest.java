@@ -2,6 +2,7 @@ package io.synap.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.synap.client.SynapClient;
@@ -10,6 +11,7 @@ import io.synap.client.collection.Scored;
 import io.synap.client.error.FailedCondition;
 import io.synap.client.error.FailedStep;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.queue.BatchFailureException;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.From;
 import io.synap.client.room.GroupSettings;
@@ -30,13 +32,19 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the transactions of the Java client, also in the handlers of workers. */
 @Timeout(120)
@@ -238,6 +246,109 @@ final class TransactionClientTest {
 
             assertThat(recordedAtOffset("skips", 4)).containsExactly("2", "3");
         }
+    }
+
+    /** What a handler does with a transaction that settles its item and aborts. */
+    enum Handling {
+        IN_FLIGHT(true),
+        FAILED_UNOBSERVED(true),
+        NEVER_COMMITTED(true),
+        CAUGHT(false),
+        RECOVERED(false),
+        REPLACED(false);
+
+        private final boolean failsAttempt;
+
+        Handling(boolean failsAttempt) {
+            this.failsAttempt = failsAttempt;
+        }
+    }
+
+    private void handle(Handling handling, Consumer<Transaction> settle) throws InterruptedException {
+        Transaction aborting = client.transaction();
+        settle.accept(aborting);
+        aborting.require(Condition.key("never set").isPresent());
+        switch (handling) {
+            case IN_FLIGHT -> {
+                var _ = aborting.commit();
+            }
+            case FAILED_UNOBSERVED -> {
+                CountDownLatch ended = new CountDownLatch(1);
+                var _ = aborting.commit().whenComplete((done, failure) -> ended.countDown());
+                ended.await();
+            }
+            case NEVER_COMMITTED -> {}
+            case CAUGHT -> assertThat(failedCondition(aborting)).isPresent();
+            case RECOVERED ->
+                Caller.await(aborting.commit().thenApply(done -> true).exceptionally(failure -> false));
+            case REPLACED -> {
+                Transaction other = client.transaction();
+                settle.accept(other);
+                var _ = other.commit();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void attemptFailsWithATransactionThatItsHandlerHasNotSeenFail(Handling handling) throws InterruptedException {
+        String name = handling.name();
+        String shared = name + ":shared";
+        createGroup(name, 1);
+        client.queues().blocking().create(name, QueueSettings.none().maxDeliveries(1));
+        client.queues().blocking().publish(name, "job");
+        Caller.await(client.rooms().group(name, shared).create(From.first(), SharedGroupSettings.unchanged()));
+        Reports reports = new Reports();
+        CountDownLatch handled = new CountDownLatch(3);
+        Set<String> started = ConcurrentHashMap.newKeySet();
+        BiConsumer<String, Consumer<Transaction>> firstAttempt = (worker, settle) -> {
+            if (started.add(worker)) {
+                assertThatNoException().isThrownBy(() -> handle(handling, settle));
+                handled.countDown();
+            }
+        };
+
+        try (Worker _ = client.queues()
+                        .worker(name)
+                        .listener(reports)
+                        .handle(delivery -> firstAttempt.accept("queue", transaction -> {
+                            var _ = transaction.queues().ack(delivery);
+                        }));
+                Worker _ = client.rooms()
+                        .worker(name, shared)
+                        .listener(reports)
+                        .handle(delivery -> firstAttempt.accept("shared", transaction -> {
+                            var _ = transaction.rooms().group(name, shared).ack(delivery);
+                        }));
+                Worker _ = client.rooms()
+                        .orderedWorker(name)
+                        .listener(reports)
+                        .handle(event -> firstAttempt.accept("ordered", transaction -> transaction.commitOffset(event)))) {
+            handled.await();
+            assertThat(recordedAtOffset(name, 1)).isEmpty();
+        }
+
+        assertThat(reports.reasons).hasSize(handling.failsAttempt ? 3 : 0);
+        assertThat(client.queues().blocking().stats(name).deadLetters()).isEqualTo(handling.failsAttempt ? 1 : 0);
+    }
+
+    @Test
+    void partialFailureOfABatchDoesNotAcknowledgeAMessageWhoseTransactionAborts() {
+        client.queues().blocking().create("batch", QueueSettings.none().maxDeliveries(1));
+        client.queues().blocking().publish("batch", "a");
+        client.queues().blocking().publish("batch", "b");
+        Reports reports = new Reports();
+
+        try (Worker _ = client.queues().worker("batch").listener(reports).handleBatch(2, Duration.ofHours(1), batch -> {
+            handle(Handling.IN_FLIGHT, transaction -> {
+                var _ = transaction.queues().ack(batch.getFirst());
+            });
+            throw new BatchFailureException("the last one has failed", List.of(batch.getLast()));
+        })) {
+            Eventually.until(() -> !reports.reasons.isEmpty());
+        }
+
+        assertThat(client.queues().blocking().stats("batch").deadLetters()).isEqualTo(2);
     }
 
     private void createGroup(String name, int events) {
