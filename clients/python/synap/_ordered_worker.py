@@ -5,14 +5,16 @@ import math
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 
 from ._caller import Caller
 from ._calls import log
+from ._handler_transactions import HandlerTransactions, Outcome
 from ._options import pause
-from ._runtime import Condition, Flag, Handler, Task, call_handler
+from ._runtime import Condition, Flag, Handler, Task
 from ._values import Duration, Fields, T, millis, seconds
-from .aio._ordered_worker import _BEAT_SECONDS, _HANDLER_BACKOFF, _makes_offset_unknown, _Partition
+from .aio._ordered_worker import _BEAT_SECONDS, _HANDLER_BACKOFF, _makes_offset_unknown
 from .errors import (
     PermanentFailure,
     RejectedError,
@@ -22,6 +24,25 @@ from .events import Event
 from .rooms import read_event
 from .subscription import Subscription
 from .worker import HUNG_HANDLERS_MAX, Worker
+
+
+@dataclass
+class _Partition:
+    id: int
+    committed: int | None
+    """The offset that the server had when the worker last looked or committed."""
+    next: int | None
+    error: SynapError | None = None
+    attempt_ends: float = math.inf
+    """The time limit of the handler that runs."""
+    is_abandoned: bool = False
+    """Whether another reader has replaced this one."""
+    event: Event | None = None
+    """The event that is in the handler."""
+    transactions: HandlerTransactions = field(default_factory=HandlerTransactions)
+    """The transactions of the last attempt."""
+    is_committing: bool = False
+    """Whether the worker or a transaction is committing. Two commits at once could move the offset back."""
 
 
 class OffsetCommit:
@@ -87,10 +108,13 @@ class OrderedWorker(Worker):
         self._changed = Condition()
         self._start(self._work)
 
-    def _offset_commit(self, event: Event) -> OffsetCommit | None:
-        """Returns None unless a handler of this worker has the event."""
+    def _offset_commit(self, event: Event, outcome: Outcome) -> OffsetCommit | None:
+        """Returns None unless a handler of this worker has the event. That attempt then depends on the outcome."""
         partition = next((each for each in self._partitions if each.event is event), None)
-        return OffsetCommit(self, partition, event) if partition else None
+        if partition is None:
+            return None
+        partition.transactions.add(outcome)
+        return OffsetCommit(self, partition, event)
 
     def _work(self) -> None:
         failures = 0
@@ -250,8 +274,8 @@ class OrderedWorker(Worker):
                 over.wait(_BEAT_SECONDS)
                 continue
             partition.attempt_ends = time.monotonic() + self._attempt_max
-            partition.event = event
-            _, failure = call_handler(self._handler, event)
+            partition.event, partition.transactions = event, HandlerTransactions()
+            _, failure = partition.transactions.call(self._handler, event)
             partition.event, partition.attempt_ends = None, math.inf
             if partition.error:
                 return False

@@ -3,10 +3,12 @@
 
 from ._builder import TransactionBuilder, explain, results_of
 from ._caller import Caller
+from ._handler_transactions import Outcome
 from ._ordered_worker import OffsetCommit, OrderedWorker
 from ._values import Fields, Json
 from .errors import RejectedError, SynapError
 from .events import Event
+from .worker import LeaseWorker
 
 
 class Transaction(TransactionBuilder):
@@ -17,9 +19,10 @@ class Transaction(TransactionBuilder):
     """
 
     def __init__(self, call: Caller) -> None:
-        super().__init__(call.exact_values)
+        super().__init__(call.exact_values, self._on_step)
         self._call = call
         self._offset: OffsetCommit | None = None
+        self._outcome = Outcome()
 
     def commit_offset(self, event: Event) -> None:
         """In the handler of an ordered worker: commits the offset after its event, unless another member has."""
@@ -28,7 +31,7 @@ class Transaction(TransactionBuilder):
             raise ValueError("a transaction commits the offset of one event")
         with self._call.link.lock:
             workers = [each for each in self._call.link.workers if isinstance(each, OrderedWorker)]
-        self._offset = next(filter(None, (each._offset_commit(event) for each in workers)), None)
+        self._offset = next(filter(None, (each._offset_commit(event, self._outcome) for each in workers)), None)
         if self._offset is None:
             raise RejectedError("STALE_GENERATION", f"no ordered worker of this client is handling {event.id}")
 
@@ -36,12 +39,24 @@ class Transaction(TransactionBuilder):
         """Raises TransactionAbortedError if a condition does not hold, or the error of the step that has failed."""
         self._steps.check_open()
         self._steps.is_open = False
+        self._outcome.is_sent = True
         try:
             results = self._offset.run(self._send) if self._offset else self._send([])
         except BaseException as error:
-            self._steps.fail(error)
+            self._fail(error)
             raise
+        self._outcome.end(None)
         self._steps.complete(results)
+
+    def _fail(self, error: BaseException) -> None:
+        self._outcome.end(error)
+        self._steps.fail(error)
+
+    def _on_step(self, step: Fields) -> None:
+        with self._call.link.lock:
+            workers = [each for each in self._call.link.workers if isinstance(each, LeaseWorker)]
+        for worker in workers:
+            worker._on_step(step, self._outcome)
 
     def _send(self, last_steps: list[Fields]) -> list[Json]:
         try:
@@ -55,6 +70,6 @@ class Transaction(TransactionBuilder):
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if self._steps.is_open and error:
-            self._steps.fail(error)
+            self._fail(error)
         elif self._steps.is_open:
             self.commit()

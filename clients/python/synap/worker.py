@@ -12,6 +12,7 @@ from typing import Any, Generic, TypeVar
 from ._caller import Caller
 from ._calls import log
 from ._commands import settled_receipts
+from ._handler_transactions import HandlerTransactions, Outcome
 from ._leases import D, Leases
 from ._options import pause
 from ._runtime import (
@@ -21,7 +22,6 @@ from ._runtime import (
     Handler,
     Queue,
     Task,
-    call_handler,
     check_handler,
 )
 from ._values import Duration, Fields, millis, seconds
@@ -129,6 +129,7 @@ class Attempt(Generic[D]):
     postponed: Postpone | None = None
     """Set by `postpone` of the delivery. It takes effect when the handler returns."""
     cancellation: Cancellation = field(default_factory=Cancellation)
+    transactions: HandlerTransactions = field(default_factory=HandlerTransactions)
 
 
 class LeaseWorker(Worker, Generic[D]):
@@ -185,11 +186,19 @@ class LeaseWorker(Worker, Generic[D]):
                 self._link.calls.commit_listeners.discard(self._on_commit)
             self._settle_all("nack", [each.delivery for each in unfinished if not each.is_settled], release=True)
 
+    def _on_step(self, step: Fields, outcome: Outcome) -> None:
+        """Notes a transaction that has got a step to settle a delivery."""
+        for attempt in self._settled_by([step]):
+            attempt.transactions.add(outcome)
+
     def _on_commit(self, steps: list[Fields]) -> None:
         """Notes the deliveries that a transaction has settled. It has the lock of the link, so it takes no other."""
+        for attempt in self._settled_by(steps):
+            attempt.is_settled = True
+
+    def _settled_by(self, steps: list[Fields]) -> list[Attempt[D]]:
         receipts = settled_receipts(steps, self._leases._family, self._source)
-        for attempt in self._held.copy() if receipts else ():
-            attempt.is_settled |= attempt.delivery.receipt in receipts
+        return [each for each in self._held.copy() if each.delivery.receipt in receipts] if receipts else []
 
     def _add_runner(self) -> None:
         number = next(self._runner_numbers)
@@ -255,7 +264,7 @@ class LeaseWorker(Worker, Generic[D]):
             if attempt not in self._held:
                 return
             attempt.runner = runner
-        result, failure = call_handler(self._call_handler, attempt, attempt.cancellation)
+        result, failure = attempt.transactions.call(self._call_handler, attempt, attempt.cancellation)
         if isinstance(failure, Postpone) and "queue" in self._source:
             attempt.postponed, failure = failure, None
         if failure is not None and not attempt.cancellation.is_set():

@@ -29,8 +29,9 @@ public final class HandlerTransactions {
                         throw new IllegalStateException("the handler has returned without committing its transaction");
                     }
                 })
-                .exceptionallyCompose(failure ->
-                        isCommitted() ? CompletableFuture.completedStage(null) : CompletableFuture.failedStage(failure));
+                .exceptionallyCompose(failure -> isCommitted()
+                        ? CompletableFuture.completedStage(null)
+                        : CompletableFuture.failedStage(failure));
     }
 
     private synchronized boolean isCommitted() {

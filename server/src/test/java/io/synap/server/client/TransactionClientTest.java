@@ -323,7 +323,8 @@ final class TransactionClientTest {
                 Worker _ = client.rooms()
                         .orderedWorker(name)
                         .listener(reports)
-                        .handle(event -> firstAttempt.accept("ordered", transaction -> transaction.commitOffset(event)))) {
+                        .handle(event ->
+                                firstAttempt.accept("ordered", transaction -> transaction.commitOffset(event)))) {
             handled.await();
             assertThat(recordedAtOffset(name, 1)).isEmpty();
         }
