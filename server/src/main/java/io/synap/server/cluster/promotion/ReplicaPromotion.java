@@ -15,7 +15,6 @@ import io.synap.server.cluster.sharding.ClusterIdentityRecords;
 import io.synap.server.cluster.sharding.ClusterTopology;
 import io.synap.server.cluster.sharding.TakeOverEpochs;
 import io.synap.server.config.ClusterConfig;
-import io.synap.server.config.ClusterConfig;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
