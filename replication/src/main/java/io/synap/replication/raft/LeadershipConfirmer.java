@@ -62,6 +62,14 @@ public final class LeadershipConfirmer {
         return true;
     }
 
+    /** Evaluates the last round with the new voters, because it may wait for a follower that was removed. */
+    void onConfigurationChanged() {
+        Round round = latest;
+        if (round.position() > log.synced()) {
+            reportIfConfirmed(round.term(), round.position());
+        }
+    }
+
     /** A joint configuration needs a majority of both the old and the new voters. */
     private void reportIfConfirmed(long term, long position) {
         RaftServer.Division member = division.get();

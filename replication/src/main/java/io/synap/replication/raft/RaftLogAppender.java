@@ -229,6 +229,9 @@ final class RaftLogAppender extends GrpcLogAppender {
     private final class LatchedSignal extends AwaitForSignal {
         private final Semaphore signals = new Semaphore(0);
 
+        /** Whether the last wait ended with a heartbeat for a round. Confined to the thread that sends. */
+        private boolean hasTriggeredHeartbeat;
+
         LatchedSignal() {
             super("appender");
         }
@@ -243,11 +246,16 @@ final class RaftLogAppender extends GrpcLogAppender {
         @Override
         public boolean await(long time, TimeUnit unit) throws InterruptedException {
             if (needsConfirmation()) {
-                // Only this thread triggers it, because Ratis forgets a trigger that comes while it sends a request.
-                triggerHeartbeat();
+                // A heartbeat carries no entries, so the two alternate. Otherwise reads could starve the follower.
+                hasTriggeredHeartbeat = !hasTriggeredHeartbeat || !hasAppendEntries();
+                if (hasTriggeredHeartbeat) {
+                    // Only this thread triggers it, because Ratis forgets a trigger while it sends a request.
+                    triggerHeartbeat();
+                }
                 var _ = signals.drainPermits();
                 return true;
             }
+            hasTriggeredHeartbeat = false;
             if (System.nanoTime() - lastHeartbeatNanos >= PROBE_NANOS && hasPendingDataRequests()) {
                 triggerHeartbeat();
             }

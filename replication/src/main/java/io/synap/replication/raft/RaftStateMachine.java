@@ -470,6 +470,7 @@ public final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         group.setMembers(ProtoUtils.toRaftPeers(members.getPeersList()));
+        leadershipConfirmer.onConfigurationChanged();
         // Ratis has just stored this entry in a file of its own.
         LogEntryProto entry = LogEntryProto.newBuilder()
                 .setTerm(term)
