@@ -138,6 +138,10 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
         private final DelayedQuorum majority;
 
         public OfNode(StorageEngine engine) {
+            this(engine, ReplicatedLog.LEASE_NANOS_MAX);
+        }
+
+        public OfNode(StorageEngine engine, long leaseNanos) {
             this.engine = engine;
             try {
                 persistence = NodePersistence.open(
@@ -150,8 +154,7 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            log = new ReplicatedLog(
-                    persistence.log(), LOG_OPTIONS, ShardSequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
+            log = new ReplicatedLog(persistence.log(), LOG_OPTIONS, ShardSequenceVector.ZERO, leaseNanos);
             majority = lead(log, Integer.MAX_VALUE, entry -> {});
         }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +48,9 @@ final class ChangeFeedLoop implements Runnable {
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long SYNC_CHECK_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+
+    /** The changes that a reader has collected with its own tailer, and not delivered yet. */
+    private record CatchUpSlice(ChangeFeedReader reader, WalTailer tailer, boolean atEnd) {}
 
     private final ChangeFeed feed;
     private final OperationLog log;
@@ -173,9 +177,7 @@ final class ChangeFeedLoop implements Runnable {
         boolean atEnd = readForLiveReaders(end);
         boolean busy = !atEnd;
         startCatchUps(atEnd);
-        for (ChangeFeedReader reader : List.copyOf(catchingUp)) {
-            busy |= readCatchUpSlice(reader, end, atEnd);
-        }
+        busy |= catchUp(end, atEnd);
         removeFinishedReaders();
         long now = System.nanoTime();
         long nanosUntilDeadline = fireDueDeadlines(now);
@@ -243,8 +245,7 @@ final class ChangeFeedLoop implements Runnable {
         } catch (WalTrimmedException e) {
             // The log was trimmed past the shared tailer. Requeue its readers, so that each catches up separately or is
             // notified of the gap.
-            ShardSequenceVector position = tailer.consumedSequences();
-            liveReaders.all().forEach(reader -> advanceAndFlush(reader, position));
+            advanceAndFlush(liveReaders.all(), tailer.consumedSequences());
             queued.addAll(liveReaders.all());
             liveReaders.removeIf(_ -> true);
         } catch (IOException | IllegalStateException e) {
@@ -260,7 +261,7 @@ final class ChangeFeedLoop implements Runnable {
      */
     private void offerToLiveReaders(OperationChangeDecoder changeDecoder, WalTailer tailer) {
         if (changeDecoder.changesPlacement()) {
-            liveReaders.removeIf(reader -> endsAtMigration(reader, tailer));
+            endAtMigration(removeLiveReaders(reader -> reader.filter().endsAtMigrationOf(tailer.shard())), tailer);
         }
         boolean isWithinRecord = tailer.isWithinRecord();
         boolean anyMustStop = false;
@@ -277,52 +278,48 @@ final class ChangeFeedLoop implements Runnable {
         }
         if (anyMustStop || (hasFullReader && !isWithinRecord)) {
             hasFullReader = isWithinRecord;
-            ShardSequenceVector position = tailer.consumedSequences();
-            liveReaders.removeIf(reader -> {
-                if (reader.mustStop(isWithinRecord)) {
-                    advanceAndFlush(reader, position);
-                    pauseOrRequeue(reader);
-                    return true;
-                }
-                return false;
-            });
+            List<ChangeFeedReader> full = removeLiveReaders(reader -> reader.mustStop(isWithinRecord));
+            advanceAndFlush(full, tailer.consumedSequences());
+            full.forEach(this::pauseOrRequeue);
         }
     }
 
-    /** Ends a reader just before the current placement change, if its filter asks for that. Returns whether it does. */
-    private boolean endsAtMigration(ChangeFeedReader reader, WalTailer tailer) {
-        if (!reader.filter().endsAtMigrationOf(tailer.shard())) {
-            return false;
-        }
+    private List<ChangeFeedReader> removeLiveReaders(Predicate<ChangeFeedReader> condition) {
+        List<ChangeFeedReader> removed = new ArrayList<>();
+        liveReaders.removeIf(reader -> condition.test(reader) && removed.add(reader));
+        return removed;
+    }
+
+    /** Ends readers just before the current placement change. */
+    private void endAtMigration(List<ChangeFeedReader> readers, WalTailer tailer) {
         long[] sequences = tailer.consumedSequences().toArray();
         sequences[tailer.shard()]--;
-        advanceAndFlush(reader, ShardSequenceVector.of(sequences));
+        advanceAndFlush(readers, ShardSequenceVector.of(sequences));
         if (!stopping) {
-            reader.onMigration(tailer.shard());
+            readers.forEach(reader -> reader.onMigration(tailer.shard()));
         }
-        return true;
     }
 
-    /** Records the position that a reader has reached, and delivers its changes. */
-    private void advanceAndFlush(ChangeFeedReader reader, ShardSequenceVector position) {
-        reader.moveTo(position);
-        awaitSyncAndFlush(reader);
+    /** Records the position that readers have reached, and delivers their changes. */
+    private void advanceAndFlush(List<ChangeFeedReader> readers, ShardSequenceVector position) {
+        readers.forEach(reader -> reader.moveTo(position));
+        awaitSyncAndFlush(readers);
     }
 
     /**
-     * Delivers a reader's changes once the data that was read for them is synced. If a key was overwritten later, its
+     * Delivers the readers' changes once the data that was read for them is synced. If a key was overwritten later, its
      * change omits the value and relies on the later change. That later write must be durable first, or a crash could
-     * leave the reader without any value.
+     * leave the reader without any value. The readers share one wait, because in a cluster it takes a round trip.
      */
-    private void awaitSyncAndFlush(ChangeFeedReader reader) {
+    private void awaitSyncAndFlush(List<ChangeFeedReader> readers) {
         ShardAccessor currentAccessor = accessor;
-        long requiredSync = currentAccessor == null ? 0 : currentAccessor.takeAwaitedPosition();
+        long requiredSync = currentAccessor == null || readers.isEmpty() ? 0 : currentAccessor.takeAwaitedPosition();
         while (requiredSync > node.committedPosition() && !stopping) {
             LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
         }
         // A stop abandons the wait, so from then on no reader may receive the changes that it has collected.
         if (!stopping) {
-            reader.flush();
+            readers.forEach(ChangeFeedReader::flush);
         }
     }
 
@@ -338,10 +335,7 @@ final class ChangeFeedLoop implements Runnable {
             closeSharedTailer();
             return;
         }
-        ShardSequenceVector position = tailer.consumedSequences();
-        for (ChangeFeedReader reader : liveReaders.all()) {
-            advanceAndFlush(reader, position);
-        }
+        advanceAndFlush(liveReaders.all(), tailer.consumedSequences());
     }
 
     /** Opens tailers for queued readers, up to the limit. */
@@ -370,8 +364,22 @@ final class ChangeFeedLoop implements Runnable {
         }
     }
 
-    /** Reads a slice for one reader; returns whether there is more to read. */
-    private boolean readCatchUpSlice(ChangeFeedReader reader, WalPosition end, boolean sharedTailerAtEnd) {
+    /** Reads and delivers a slice for each reader that catches up; returns whether there is more to read. */
+    private boolean catchUp(WalPosition end, boolean sharedTailerAtEnd) {
+        boolean busy = false;
+        List<CatchUpSlice> slices = new ArrayList<>();
+        for (ChangeFeedReader reader : List.copyOf(catchingUp)) {
+            busy |= readCatchUpSlice(reader, end, slices);
+        }
+        awaitSyncAndFlush(slices.stream().map(CatchUpSlice::reader).toList());
+        for (CatchUpSlice slice : slices) {
+            busy |= finishCatchUpSlice(slice, end, sharedTailerAtEnd);
+        }
+        return busy;
+    }
+
+    /** Adds a reader's slice to the list. Returns true if a migration or a trimmed log has ended its catch-up. */
+    private boolean readCatchUpSlice(ChangeFeedReader reader, WalPosition end, List<CatchUpSlice> slices) {
         WalTailer tailer = reader.tailer();
         if (tailer == null || reader.isDone()) {
             return false;
@@ -384,7 +392,8 @@ final class ChangeFeedLoop implements Runnable {
                 if (tailer.next(end)) {
                     bytes += EncodedOperation.length(tailer.operationAddress());
                     changeDecoder.beginOperation(tailer, reader.wantsCursors());
-                    if (changeDecoder.changesPlacement() && endsAtMigration(reader, tailer)) {
+                    if (changeDecoder.changesPlacement() && reader.filter().endsAtMigrationOf(tailer.shard())) {
+                        endAtMigration(List.of(reader), tailer);
                         return true;
                     }
                     while (changeDecoder.next()) {
@@ -396,17 +405,24 @@ final class ChangeFeedLoop implements Runnable {
                     atEnd = true;
                 }
             }
-            advanceAndFlush(reader, tailer.consumedSequences());
+            reader.moveTo(tailer.consumedSequences());
+            slices.add(new CatchUpSlice(reader, tailer, atEnd));
         } catch (WalTrimmedException e) {
-            advanceAndFlush(reader, tailer.consumedSequences());
+            advanceAndFlush(List.of(reader), tailer.consumedSequences());
             catchingUp.remove(reader);
             reader.closeTailer();
             handleTrimmedLog(reader, e.oldest());
             return true;
         } catch (IOException | IllegalStateException e) {
             fail(reader, e);
-            return false;
         }
+        return false;
+    }
+
+    /** Pauses or promotes a reader after its slice was delivered; returns whether there is more to read. */
+    private boolean finishCatchUpSlice(CatchUpSlice slice, WalPosition end, boolean sharedTailerAtEnd) {
+        ChangeFeedReader reader = slice.reader();
+        WalTailer tailer = slice.tailer();
         if (reader.isFull()) {
             catchingUp.remove(reader);
             reader.closeTailer();
@@ -414,14 +430,14 @@ final class ChangeFeedLoop implements Runnable {
             return true;
         }
         // A mark of another thread can start a tailer beyond this end, where the shared tailer would repeat changes.
-        if (atEnd
+        if (slice.atEnd()
                 && sharedTailerAtEnd
                 && tailer.isPastStart()
                 && tailer.startPosition().compareTo(end) <= 0) {
             catchingUp.remove(reader);
             promoteToLive(reader);
         }
-        return !atEnd;
+        return !slice.atEnd();
     }
 
     private static boolean endsSlice(ChangeFeedReader reader, WalTailer tailer, int operations, long bytes) {
