@@ -627,6 +627,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Returns the log position that must be committed before a read is answered; 0 if the read need not wait. */
     @Override
     public long readBarrier() {
+        return readBarrier(0);
+    }
+
+    @Override
+    public long readBarrier(long recordPosition) {
         long position = transferBarrier;
         if (position != 0 || leaderTerm == NOT_LEADING) {
             return position;
@@ -637,6 +642,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         }
         if (leaseNanos != 0 && System.nanoTime() - leaseEndNanos < 0) {
             return 0;
+        }
+        if (recordPosition > appendBuffer.ring.consumed()) {
+            // The record's entry is proposed after the read, so its commit confirms the leadership. A barrier would
+            // wake the proposer before the writer has ended its batch, and could miss that entry.
+            return recordPosition;
         }
         position = lastReadBarrier;
         // The read waits until a quorum has confirmed a barrier (an empty marker). Reads share a barrier that the

@@ -62,6 +62,11 @@ public interface WriteAheadLog {
      */
     long readBarrier();
 
+    /** As {@link #readBarrier()}, but may return this position of an appended record, if its commit gives the proof. */
+    default long readBarrier(long recordPosition) {
+        return readBarrier();
+    }
+
     /** The committed sequences; null outside a cluster. */
     @Nullable
     ShardSequenceVector sequences();

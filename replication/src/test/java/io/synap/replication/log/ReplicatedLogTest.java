@@ -422,6 +422,25 @@ final class ReplicatedLogTest {
     }
 
     @Test
+    void onlyAnUnproposedWriteServesAsReadBarrier() throws Exception {
+        List<Long> rounds = new ArrayList<>();
+        try (Member member = leaderWithHeartbeats(rounds)) {
+            long write = member.write(1, "a", 10);
+            assertThat(member.log.readBarrier(write)).isEqualTo(write);
+            assertThat(member.log.proposeNextEntry()).isTrue();
+
+            long laterRead = member.log.readBarrier(write);
+            member.agree(TERM, next());
+
+            assertThat(member.log.synced()).isEqualTo(write).isLessThan(laterRead);
+            assertThat(rounds).isEmpty();
+            long unproposed = member.write(1, "b", 10);
+            member.log.stepDown(new IllegalStateException("another member leads"));
+            assertThat(member.log.readBarrier(unproposed)).isEqualTo(Long.MAX_VALUE);
+        }
+    }
+
+    @Test
     void heartbeatsCommitNoWrite() throws Exception {
         try (Member member = leaderWithHeartbeats(new ArrayList<>())) {
             long earlierRead = proposeRead(member);

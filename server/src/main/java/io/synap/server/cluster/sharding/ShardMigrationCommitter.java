@@ -154,6 +154,7 @@ final class ShardMigrationCommitter {
         shardAccessor.requireCanLogWrite();
         shardAccessor.awaitLogSpace(CHUNK_BYTES_MAX + OVERHEAD_BYTES);
         shardAccessor.beginWithoutOwnershipCheck(shards);
+        long position;
         try {
             change.apply((shard, operation) -> {
                 long encoded = shardAccessor.scratch(OperationCodec.encodedLengthMax(operation));
@@ -163,9 +164,11 @@ final class ShardMigrationCommitter {
         } finally {
             // This ends the local transaction and unlocks the shards. The Raft commit follows later.
             shardAccessor.commit();
+            // Take the position before the log's thread wakes, so that the write needs no read barrier.
+            position = shardAccessor.takeAwaitedPosition();
             shardAccessor.endBatch();
         }
-        return shardAccessor.takeAwaitedPosition();
+        return position;
     }
 
     private void awaitCommit(long position) throws IOException, InterruptedException {

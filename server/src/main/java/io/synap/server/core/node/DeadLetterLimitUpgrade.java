@@ -180,7 +180,7 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
         } finally {
             access.commit();
             access.endBatch();
-            var _ = access.takeAwaitedPosition();
+            access.discardAwaitedPosition();
         }
     }
 

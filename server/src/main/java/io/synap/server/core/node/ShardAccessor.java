@@ -1237,6 +1237,11 @@ public final class ShardAccessor {
         return walPositions.takeAwaitedPosition();
     }
 
+    /** Replaces {@link #takeAwaitedPosition} for results that no client receives. It asks no quorum to confirm them. */
+    public void discardAwaitedPosition() {
+        walPositions.discardAwaitedPosition();
+    }
+
     /** The log position of the last write through this accessor; 0 without persistence. */
     public long lastWritePosition() {
         return walPositions.lastWrite();

@@ -188,8 +188,10 @@ public final class SystemRecordService implements AutoCloseable {
         OperationOutcome outcome = accessor.write(encodeBuffer.operation(0), ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();
         long version = outcome.version();
+        // Take the position before the log's thread wakes, so that the write needs no read barrier.
+        long position = accessor.takeAwaitedPosition();
         accessor.endBatch();
-        awaitSync(accessor.takeAwaitedPosition());
+        awaitSync(position);
         lastWritePosition = accessor.lastWritePosition();
         callListeners();
         if (rejection != null) {

@@ -101,8 +101,12 @@ final class WalPositionTracker {
         if (log == null) {
             return 0;
         }
-        long position = Math.max(awaitedPosition, log.readBarrier());
+        long position = Math.max(awaitedPosition, log.readBarrier(Math.max(awaitedPosition, lastWritePosition)));
         awaitedPosition = 0;
         return position > log.committed() ? position : 0;
+    }
+
+    void discardAwaitedPosition() {
+        awaitedPosition = 0;
     }
 }

@@ -143,7 +143,7 @@ final class MergingThread implements AutoCloseable {
         } finally {
             access.endBatch();
             // Discard the log position to wait for, because no client reply depends on these writes.
-            var _ = access.takeAwaitedPosition();
+            access.discardAwaitedPosition();
         }
     }
 

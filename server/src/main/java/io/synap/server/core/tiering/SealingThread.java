@@ -164,7 +164,7 @@ public final class SealingThread implements AutoCloseable {
         } finally {
             access.endBatch();
             // Discard the log position to wait for, because no client reply depends on these writes.
-            var _ = access.takeAwaitedPosition();
+            access.discardAwaitedPosition();
         }
         return madeProgress;
     }

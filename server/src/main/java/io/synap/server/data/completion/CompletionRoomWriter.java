@@ -232,7 +232,7 @@ final class CompletionRoomWriter {
         }
         accessor.endBatch();
         // Discard the log position to wait for, because no client reply depends on these writes.
-        var _ = accessor.takeAwaitedPosition();
+        accessor.discardAwaitedPosition();
         return removed;
     }
 

@@ -81,7 +81,7 @@ final class RedriveCompletionPoller {
             return event != null;
         });
         // Discard the log position to wait for, because no client reply depends on these reads.
-        var _ = accessor.takeAwaitedPosition();
+        accessor.discardAwaitedPosition();
         return ended;
     }
 

@@ -306,7 +306,7 @@ final class QueueSubscription implements SubscriptionHandle {
         }
         // A read records the log position that must be synced before its result is sent. This result is never sent to a
         // client, so the position is discarded.
-        var _ = access().takeAwaitedPosition();
+        access().discardAwaitedPosition();
         long nextDeadline = earliestDeadline;
         for (int i = from; i < to; i++) {
             if (deadlines[i - from] == 0) {

@@ -51,7 +51,7 @@ public final class InternalRoomWriter {
             writes.run();
         } finally {
             access.endBatch();
-            var _ = access.takeAwaitedPosition();
+            access.discardAwaitedPosition();
         }
     }
 

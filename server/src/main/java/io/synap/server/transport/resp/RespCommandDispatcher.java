@@ -470,4 +470,10 @@ final class RespCommandDispatcher {
         awaitedPosition = 0;
         return position;
     }
+
+    /** Replaces {@link #takeAwaitedPosition} for replies that are not sent. */
+    void discardAwaitedPosition() {
+        access.discardAwaitedPosition();
+        awaitedPosition = 0;
+    }
 }

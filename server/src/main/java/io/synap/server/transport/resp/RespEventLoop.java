@@ -429,11 +429,12 @@ public final class RespEventLoop {
             }
             attributeLastWriteTo(connection);
             access.endBatch();
-            long position = Math.max(awaitedPosition, access.takeAwaitedPosition());
             if (!replied) {
+                access.discardAwaitedPosition();
                 reply.discard();
                 return false;
             }
+            long position = Math.max(awaitedPosition, access.takeAwaitedPosition());
             // The call was counted when the command began.
             if (reply.errorCount() != errorsBefore && command.commandIndex >= 0) {
                 counters.failures[command.commandIndex]++;
@@ -467,7 +468,7 @@ public final class RespEventLoop {
         }
         reply.discard();
         access.endBatch();
-        var _ = dispatcher.takeAwaitedPosition();
+        dispatcher.discardAwaitedPosition();
     }
 
     /** Executes one request and returns the address after it; 0 if it is incomplete or must wait. */

@@ -127,7 +127,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
     private OperationOutcome done(OperationOutcome outcome) {
         access().endBatch();
-        var _ = access().takeAwaitedPosition();
+        access().discardAwaitedPosition();
         return OperationOutcomes.checked(outcome);
     }
 
