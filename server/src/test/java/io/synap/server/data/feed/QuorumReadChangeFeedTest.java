@@ -93,7 +93,7 @@ final class QuorumReadChangeFeedTest {
 
         @Override
         public void onFailure(SynapException reason) {
-            throw reason;
+            // Closing the feed fails its subscriptions. An earlier failure shows as a missing delivery.
         }
     }
 }
