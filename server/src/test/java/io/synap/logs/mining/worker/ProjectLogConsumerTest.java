@@ -19,6 +19,7 @@ import io.synap.client.transport.Feed;
 import io.synap.client.transport.Transport;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectRooms;
@@ -424,6 +425,32 @@ class ProjectLogConsumerTest {
         assertThat(rooms.state().scan().map(event -> event.type().orElseThrow()))
                 .doesNotContain(FormerPatternPages.EVENT_TYPE);
         assertThat(rooms.checkpoint().patterns()).isEqualTo(3);
+    }
+
+    @Test
+    void remineStillRunsWhileTheFormerPatternsOfAQueuedOneAreStored() {
+        send("app", List.of("this line has expired"));
+        finish(consumer(MEMORY));
+        var _ = rooms.records().trim(new Trim.KeepEvents(0));
+        List<Runnable> commits = new ArrayList<>();
+        PatternReminer reminer = new PatternReminer(
+                rooms.records(),
+                new LogPatternRegistry(MEMORY),
+                rooms.checkpoint(),
+                () -> {},
+                _ -> commits.forEach(Runnable::run),
+                (_, _) -> {});
+        reminer.start("1-0", /* resetsCounts= */ false);
+        reminer.start("2-0", /* resetsCounts= */ false);
+        List<Boolean> runsAtCommit = new ArrayList<>();
+        commits.add(() -> runsAtCommit.add(reminer.isRunning()));
+
+        while (reminer.isRunning()) {
+            reminer.step();
+        }
+
+        assertThat(runsAtCommit).containsExactly(true);
+        assertThat(reminer.endStreamId()).isEqualTo("2-0");
     }
 
     private List<String> firstOccurrences(String source) {

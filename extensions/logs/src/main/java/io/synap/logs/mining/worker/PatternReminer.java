@@ -112,6 +112,10 @@ final class PatternReminer {
         if (!isRunning()) {
             formerPatternStore.accept(patterns.keepFormerPatterns(purgedSource));
         }
+        startOrQueue(end, resetsCounts);
+    }
+
+    private void startOrQueue(String end, boolean resetsCounts) {
         RoomInfo room = records.info();
         if (resetsCounts || isComplete(room)) {
             patterns.resetForRemining();
@@ -195,13 +199,16 @@ final class PatternReminer {
             subtractPreviousPage();
         } else if (!mineNextPage()) {
             beforeChange.run();
-            offset = -1;
-            patterns.discardFormerPatterns();
             if (nextEndStreamId.isEmpty()) {
+                offset = -1;
+                patterns.discardFormerPatterns();
                 patterns.removeUnused(purgedPatterns);
                 purgedPatterns.clear();
             } else {
-                start(nextEndStreamId, /* resetsCounts= */ false);
+                // Storing can commit, and no checkpoint may show an end while another re-mining is queued.
+                formerPatternStore.accept(patterns.keepFormerPatterns(/* purgedSource= */ ""));
+                offset = -1;
+                startOrQueue(nextEndStreamId, /* resetsCounts= */ false);
             }
         }
     }
