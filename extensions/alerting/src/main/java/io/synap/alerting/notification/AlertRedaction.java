@@ -31,7 +31,7 @@ public record AlertRedaction(
         return original != null ? original : SnakeCaseJson.digest(project, rule, new TreeMap<>(labels));
     }
 
-    static boolean isRedacted(Map<String, String> labels) {
+    public static boolean isRedacted(Map<String, String> labels) {
         return labels.containsKey(KEY_LABEL);
     }
 

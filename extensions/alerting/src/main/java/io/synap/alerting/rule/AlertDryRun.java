@@ -45,7 +45,7 @@ record AlertDryRun(
             boolean needsGroups =
                     spec.type() == AlertRuleType.ABSENCE && !spec.groupBy().isEmpty();
             long from = watermarkMillis - (needsGroups ? 2 : 1) * spec.windowMs();
-            LogCountAlertCondition countCondition = new LogCountAlertCondition(spec, from, List.of());
+            LogCountAlertCondition countCondition = new LogCountAlertCondition(spec, from, List.of(), Object::toString);
             PatternIdResolver patterns = new PatternIdResolver(rooms);
             isComplete = reader.read(
                     From.time(Instant.ofEpochMilli(from)),

@@ -122,7 +122,7 @@ final class AlertRuleEvaluator {
         intervalMillis = rule.intervalMs();
         if (condition == null) {
             condition = rule.trigger().type().readsRecords()
-                    ? new LogCountAlertCondition(rule.trigger(), conditionSinceMillis, storedGroups)
+                    ? new LogCountAlertCondition(rule.trigger(), conditionSinceMillis, storedGroups, policy::groupKey)
                     : conditionFactory.apply(rule);
             storedGroups = List.of();
         }

@@ -90,8 +90,7 @@ record AlertRuleState(
 
     private AlertRuleState redacted(UploadedFileMetadata file, AlertRedaction redaction) {
         List<LogCountAlertCondition.Group> remaining = new ArrayList<>(groups);
-        remaining.removeIf(group -> group.removeFile(file)
-                && !redaction.labels(origin.id(), group.labels()).equals(group.labels()));
+        remaining.removeIf(group -> group.removeFile(file, redaction.labels(origin.id(), group.labels())));
         List<AlertStateTracker.Alert> alerts = status.alerts().stream()
                 .map(alert -> alert.redacted(redaction, origin.id()))
                 .toList();

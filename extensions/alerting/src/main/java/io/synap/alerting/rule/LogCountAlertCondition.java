@@ -2,6 +2,7 @@ package io.synap.alerting.rule;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.synap.alerting.notification.AlertMatch;
+import io.synap.alerting.notification.AlertRedaction;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -56,11 +59,16 @@ final class LogCountAlertCondition implements AlertCondition {
         /** Whether a source other than an uploaded file has records in the group. */
         private boolean hasOtherSource;
 
+        /** False if more files have records in the group than it lists, or if version 1.2 has stored it. */
+        private boolean listsAllFiles;
+
         private void addSource(String source) {
             if (!hasOtherSource && !files.contains(source)) {
                 hasOtherSource = !UploadedFileIds.matches(source);
                 if (!hasOtherSource && files.size() < FILES_MAX) {
                     files.add(source);
+                } else {
+                    listsAllFiles = false;
                 }
             }
         }
@@ -73,11 +81,20 @@ final class LogCountAlertCondition implements AlertCondition {
             return hasOtherSource;
         }
 
-        /** Forgets a deleted file, and returns whether the group's labels may be known only from it. */
-        boolean removeFile(UploadedFileMetadata file) {
+        /**
+         * Forgets a deleted file. A group that may also have records of unknown sources keeps its counts, and loses only
+         * its labels.
+         *
+         * @return whether the group must be removed, because only the file had its labels
+         */
+        boolean removeFile(UploadedFileMetadata file, SortedMap<String, String> redactedLabels) {
             example = "";
             files.remove(file.id());
-            return !hasOtherSource && files.isEmpty() && lastMs >= file.createdMillis();
+            if (hasOtherSource || !files.isEmpty() || lastMs < file.createdMillis() || redactedLabels.equals(labels)) {
+                return false;
+            }
+            labels = redactedLabels;
+            return listsAllFiles;
         }
     }
 
@@ -86,11 +103,21 @@ final class LogCountAlertCondition implements AlertCondition {
     private final List<String> groupBy;
     private final long bucketMillis;
     private final Map<Map<String, String>, Group> groups = new LinkedHashMap<>();
+    private final Function<Map<String, String>, String> groupKey;
+
+    /** The labels of the groups that a hard delete has redacted, by group key. */
+    private final Map<String, Map<String, String>> redactedLabels = new HashMap<>();
 
     /** The time at which the condition took effect. An absence is measured from this time at the earliest. */
     private long sinceMillis;
 
-    LogCountAlertCondition(AlertConditionSpec spec, long sinceMillis, List<Group> stored) {
+    /** @param groupKey identifies a stored group, whether or not its labels are redacted */
+    LogCountAlertCondition(
+            AlertConditionSpec spec,
+            long sinceMillis,
+            List<Group> stored,
+            Function<Map<String, String>, String> groupKey) {
+        this.groupKey = groupKey;
         this.spec = spec;
         this.sinceMillis = sinceMillis;
         filter = spec.filter();
@@ -98,7 +125,12 @@ final class LogCountAlertCondition implements AlertCondition {
                 ? List.of(AlertConditionSpec.PATTERN_ID)
                 : spec.groupBy();
         bucketMillis = Math.ceilDiv(spec.windowMs(), BUCKETS);
-        stored.forEach(group -> groups.put(group.labels, group));
+        for (Group group : stored) {
+            groups.put(group.labels, group);
+            if (AlertRedaction.isRedacted(group.labels)) {
+                redactedLabels.put(groupKey.apply(group.labels), group.labels);
+            }
+        }
     }
 
     /** Returns the live groups, which later records mutate. */
@@ -156,13 +188,25 @@ final class LogCountAlertCondition implements AlertCondition {
             return group;
         }
         SortedMap<String, String> truncatedLabels = AlertMatch.truncateLabels(labels);
+        restoreLabels(truncatedLabels);
         SortedMap<String, String> key =
                 groups.size() < groupsMax || groups.containsKey(truncatedLabels) ? truncatedLabels : OVERFLOW;
         return groups.computeIfAbsent(key, absent -> {
             Group created = new Group();
             created.labels = key;
+            created.listsAllFiles = true;
             return created;
         });
+    }
+
+    /** Gives a redacted group its labels back, so that a new record continues its counts. */
+    private void restoreLabels(SortedMap<String, String> labels) {
+        Map<String, String> redacted = redactedLabels.isEmpty() ? null : redactedLabels.remove(groupKey.apply(labels));
+        Group group = redacted == null ? null : groups.remove(redacted);
+        if (group != null) {
+            group.labels = labels;
+            groups.put(labels, group);
+        }
     }
 
     private static String label(Found record, String name) {

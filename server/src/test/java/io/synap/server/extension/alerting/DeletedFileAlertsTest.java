@@ -6,12 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.alerting.notification.AlertNotification;
 import io.synap.alerting.notification.AlertTransition;
+import io.synap.alerting.rule.AlertService;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.PublishOptions;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
@@ -27,6 +30,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -177,6 +181,47 @@ final class DeletedFileAlertsTest {
                 .noneMatch(row -> new String(row.value(), UTF_8).contains(SECRET));
         String key = SnakeCaseJson.digest(project.id, "r", new TreeMap<>(Map.of("level", "error", "patient", SECRET)));
         assertThat(project.told()).hasSize(3).last().isEqualTo("resolved " + key + " error (deleted)");
+    }
+
+    @Test
+    void groupThatVersion12HasStoredKeepsItsAbsenceAlertUntilItsNextRecord() {
+        project.rule("'type':'absence','window_ms':20000,'group_by':['host']");
+        String file = upload(List.of("level=info msg=started host=web"));
+        project.send("level=info msg=started host=web");
+        project.pass(40);
+        assertThat(project.told()).containsExactly("firing web");
+        AlertService service = AlertFixture.runtime().get(AlertService.class);
+        service.stop();
+        CompactedTable table = project.rooms.table("alerts");
+        JsonNode state = SnakeCaseJson.read(table.scan().toList().getLast().value(), JsonNode.class);
+        ((ObjectNode) state.at("/groups/0")).retain("labels", "last_ms", "example", "counts", "peak");
+        var _ = table.put("state", "r", state);
+        service.start();
+        project.evaluate();
+
+        remove(file);
+        project.pass(20);
+        assertThat(project.told()).containsExactly("firing web");
+        assertThat(project.get("").toString()).contains("(deleted)").doesNotContain("\"web\"");
+
+        project.send("level=info msg=started host=web");
+        project.pass(10);
+        assertThat(project.told()).hasSize(2).last().asString().startsWith("resolved");
+    }
+
+    @Test
+    void groupWithMoreFilesThanItListsKeepsFiringWhenTheListedOnesAreDeleted() {
+        project.rule("'type':'rate','threshold':0,'window_ms':600000,'group_by':['patient']");
+        List<String> uploads = Stream.generate(() -> upload(List.of("level=error msg=exported patient=" + SECRET)))
+                .limit(5)
+                .toList();
+        project.pass(10);
+
+        uploads.subList(0, 4).forEach(this::remove);
+        project.pass(20);
+
+        assertThat(project.told()).containsExactly("firing " + SECRET);
+        assertThat(project.get("").toString()).doesNotContain(SECRET);
     }
 
     @Test
