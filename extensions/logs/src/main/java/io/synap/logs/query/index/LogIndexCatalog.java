@@ -25,6 +25,7 @@ import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.FSDirectory;
 import org.apache.lucene.util.IOUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,6 +65,9 @@ final class LogIndexCatalog implements Closeable {
     private final NavigableMap<LogIndexPartition, LogIndexWriter> writers =
             new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
 
+    /** The position of {@link #expungeNext}; null before the first partition. */
+    private @Nullable LogIndexPartition lastExpunged;
+
     private boolean wasEmptyOnOpen = true;
     private String rebuildReason = "";
 
@@ -98,7 +102,9 @@ final class LogIndexCatalog implements Closeable {
         Map<String, StoredSlice> slices = Map.of();
         try (Directory directory = FSDirectory.open(partition.folder)) {
             if (DirectoryReader.indexExists(directory)) {
-                Map<String, StoredSlice> stored = slicesOf(readCommitAndUpdateSize(partition, directory));
+                SegmentInfos commit = readCommitAndUpdateSize(partition, directory);
+                partition.hadDeletedTextOnOpen = commit.asList().stream().anyMatch(SegmentCommitInfo::hasDeletions);
+                Map<String, StoredSlice> stored = slicesOf(commit);
                 if (verifies) {
                     partition.verify();
                 }
@@ -136,7 +142,6 @@ final class LogIndexCatalog implements Closeable {
         partition.bytes = 0;
         for (SegmentCommitInfo each : commit) {
             partition.bytes += each.sizeInBytes();
-            partition.hasDeletedText |= each.hasDeletions();
         }
         return commit;
     }
@@ -271,7 +276,7 @@ final class LogIndexCatalog implements Closeable {
         } else if (deletesDocuments) {
             getOrOpenWriter(partition).delete(project);
         } else {
-            partition.hasDeletedText = true;
+            partition.projectsWithDeletedText.add(project);
         }
     }
 
@@ -281,28 +286,65 @@ final class LogIndexCatalog implements Closeable {
         putSlice(project, slice.with(slice.checkpoint().withOffsets(firstOffset, slice.range().next())));
     }
 
-    /**
-     * Removes the tokens of all deleted and expired records from the files. Lucene only marks a document as deleted, so
-     * this rewrites the segments that have such documents.
-     */
-    void expungeDeleted() throws IOException {
-        for (Map.Entry<LogIndexPartition, Set<String>> each : partitions.entrySet()) {
-            LogIndexPartition partition = each.getKey();
-            for (String project : List.copyOf(each.getValue())) {
-                Slice slice = coverageOf(project).in(partition).orElseThrow();
-                long first = coverageOf(project).room().first();
-                if (slice.range().first() < first && first < slice.range().next()) {
-                    trimSlice(project, slice, first);
-                }
-            }
-            if (partition.hasDeletedText) {
-                LogIndexWriter writer = getOrOpenWriter(partition);
-                writer.expungeAllBut(each.getValue());
-                writer.refresh();
-                commit(partition, writer);
-                partition.hasDeletedText = false;
+    /** Whether the files may have tokens of a project's deleted or expired records. */
+    boolean hasDeletedText(String project) {
+        return partitions.keySet().stream().anyMatch(each -> hasDeletedText(each, project));
+    }
+
+    private boolean hasDeletedText(LogIndexPartition partition, String project) {
+        return partition.hadDeletedTextOnOpen
+                || partition.projectsWithDeletedText.contains(project)
+                || isPartlyExpired(partition, project);
+    }
+
+    private boolean isPartlyExpired(LogIndexPartition partition, String project) {
+        long first = coverageOf(project).room().first();
+        return coverageOf(project)
+                .in(partition)
+                .filter(slice -> slice.range().first() < first && first < slice.range().next())
+                .isPresent();
+    }
+
+    /** Removes the tokens of a project's deleted and expired records from the files. */
+    void expunge(String project) throws IOException {
+        for (LogIndexPartition each : partitions.keySet()) {
+            if (hasDeletedText(each, project)) {
+                expungePartition(each);
             }
         }
+    }
+
+    /** Expunges the next partition that has deleted text. Returns false at the end of a pass over all partitions. */
+    boolean expungeNext() throws IOException {
+        var remaining = lastExpunged == null ? partitions : partitions.tailMap(lastExpunged, false);
+        for (Map.Entry<LogIndexPartition, Set<String>> each : remaining.entrySet()) {
+            LogIndexPartition partition = each.getKey();
+            if (!partition.projectsWithDeletedText.isEmpty()
+                    || each.getValue().stream().anyMatch(project -> hasDeletedText(partition, project))) {
+                expungePartition(partition);
+                lastExpunged = partition;
+                return true;
+            }
+        }
+        lastExpunged = null;
+        return false;
+    }
+
+    /** Lucene only marks a document as deleted, so this rewrites the segments that have such documents. */
+    private void expungePartition(LogIndexPartition partition) throws IOException {
+        Set<String> remainingProjects = Set.copyOf(partitions.getOrDefault(partition, Set.of()));
+        for (String project : remainingProjects) {
+            if (isPartlyExpired(partition, project)) {
+                ProjectCoverage coverage = coverageOf(project);
+                trimSlice(project, coverage.in(partition).orElseThrow(), coverage.room().first());
+            }
+        }
+        LogIndexWriter writer = getOrOpenWriter(partition);
+        writer.expungeAllBut(remainingProjects);
+        writer.refresh();
+        commit(partition, writer);
+        partition.hadDeletedTextOnOpen = false;
+        partition.projectsWithDeletedText.clear();
     }
 
     /** Removes all slices of a project, the oldest first. */

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.format.DateTimeParseException;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.lucene.index.DirectoryReader;
@@ -39,8 +41,11 @@ final class LogIndexPartition {
     long bytes;
     long documents;
 
-    /** Whether the files may have tokens of records that the rooms no longer have. */
-    boolean hasDeletedText;
+    /** The projects whose deleted records may have tokens in the files. */
+    final Set<String> projectsWithDeletedText = new HashSet<>();
+
+    /** Whether the files still have deleted documents from an earlier process, whose projects are unknown. */
+    boolean hadDeletedTextOnOpen;
 
     // Guarded by this.
     private @Nullable DirectoryReader reader;

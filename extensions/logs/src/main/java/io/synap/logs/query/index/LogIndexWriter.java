@@ -109,7 +109,7 @@ final class LogIndexWriter implements Closeable {
     }
 
     void delete(String project) throws IOException {
-        partition.hasDeletedText = true;
+        partition.projectsWithDeletedText.add(project);
         writer.deleteDocuments(termOf(project));
     }
 
@@ -119,7 +119,7 @@ final class LogIndexWriter implements Closeable {
                 LuceneDocumentBuilder.POSITION,
                 from * LuceneDocumentBuilder.POSITIONS_PER_EVENT,
                 to * LuceneDocumentBuilder.POSITIONS_PER_EVENT - 1);
-        partition.hasDeletedText = true;
+        partition.projectsWithDeletedText.add(project);
         writer.deleteDocuments(new BooleanQuery.Builder()
                 .add(new TermQuery(termOf(project)), Occur.FILTER)
                 .add(positionRange, Occur.FILTER)

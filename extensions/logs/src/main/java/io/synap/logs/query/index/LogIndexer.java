@@ -76,6 +76,7 @@ final class LogIndexer implements AutoCloseable {
     private final Map<String, CompletableFuture<Void>> erasures = new HashMap<>();
 
     private long nextExpungeNanos = System.nanoTime() + EXPUNGE_INTERVAL.toNanos();
+    private long expungePassNanos;
     private @Nullable TemporaryIndexDirectory temporaryDirectory;
 
     /**
@@ -151,7 +152,10 @@ final class LogIndexer implements AutoCloseable {
         for (String project : scheduledProjects) {
             indexProject(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
         }
-        expungeIfDue(openCatalog, hasDiskSpace);
+        completeErasures(openCatalog, hasDiskSpace);
+        if (hasDiskSpace) {
+            expungeIfDue(openCatalog);
+        }
         // A rebuild ends once no room lags, unless indexing has merely stopped for lack of disk space.
         isRebuilding &= !hasDiskSpace || !laggingRooms.isEmpty();
         boolean endsRebuild = !isRebuilding && refreshCoordinator.status().state() == State.REBUILDING;
@@ -185,20 +189,35 @@ final class LogIndexer implements AutoCloseable {
         });
     }
 
-    /** Removes deleted tokens from the files, periodically or when the purged events of a hard delete are found. */
-    private void expungeIfDue(LogIndexCatalog openCatalog, boolean hasDiskSpace) throws IOException {
-        List<String> ready = erasures.keySet().stream()
-                .filter(project -> projectIndexers.containsKey(project)
-                        ? projectIndexers.get(project).hasDeletedPurgedEvents()
-                        : openCatalog.coverageOf(project).slices().isEmpty())
-                .toList();
+    /** Removes the tokens of each hard delete whose purged events are found. A rewrite waits for disk space. */
+    private void completeErasures(LogIndexCatalog openCatalog, boolean hasDiskSpace) throws IOException {
+        for (String project : List.copyOf(erasures.keySet())) {
+            boolean isReady = projectIndexers.containsKey(project)
+                    ? projectIndexers.get(project).hasDeletedPurgedEvents()
+                    : openCatalog.coverageOf(project).slices().isEmpty();
+            if (isReady && (hasDiskSpace || !openCatalog.hasDeletedText(project))) {
+                openCatalog.expunge(project);
+                refreshCoordinator.markStale();
+                refreshCoordinator.complete(Objects.requireNonNull(erasures.remove(project)));
+            }
+        }
+    }
+
+    /**
+     * Rewrites at most one partition, so that indexing continues between them. This includes expired records, because a
+     * follower cannot tell them from the hard delete of the oldest file.
+     */
+    private void expungeIfDue(LogIndexCatalog openCatalog) throws IOException {
         long start = System.nanoTime();
-        if (!ready.isEmpty() || (hasDiskSpace && start - nextExpungeNanos >= 0)) {
-            openCatalog.expungeDeleted();
+        if (start - nextExpungeNanos < 0) {
+            return;
+        }
+        if (openCatalog.expungeNext()) {
             refreshCoordinator.markStale();
-            long end = System.nanoTime();
-            nextExpungeNanos = end + Math.max(EXPUNGE_INTERVAL.toNanos(), (end - start) * SWEEP_INTERVAL_FACTOR);
-            ready.forEach(project -> refreshCoordinator.complete(Objects.requireNonNull(erasures.remove(project))));
+            expungePassNanos += System.nanoTime() - start;
+        } else {
+            nextExpungeNanos = start + Math.max(EXPUNGE_INTERVAL.toNanos(), expungePassNanos * SWEEP_INTERVAL_FACTOR);
+            expungePassNanos = 0;
         }
     }
 
