@@ -50,7 +50,14 @@ final class BackfillWindows {
     record Level(long retainedFromMs, TreeMap<Long, Entry> windows) {}
 
     /** A place in the request room: the backfilled records of one batch that are counted. */
-    record Position(long epoch, long offset, int records) {}
+    record Position(long epoch, long offset, int records) {
+        boolean includes(Position other) {
+            return epoch == other.epoch && (offset == other.offset ? records >= other.records : offset > other.offset);
+        }
+    }
+
+    /** @param position the place in the request room after this record */
+    record Request(Position position, HttpRequestRecord record) {}
 
     record Index(Position counted, Map<RollupResolution, Level> levels) {
         Level level(RollupResolution resolution) {
@@ -88,30 +95,31 @@ final class BackfillWindows {
         return new Loaded(index, event.streamId());
     }
 
-    /** Counts the backfilled records of the batch at this offset, except those that an earlier attempt has counted. */
-    void add(long epoch, long offset, List<HttpRequestRecord> records, RollupSettings settings) {
+    /** Counts these records, which are in the order of their room, except those that an earlier attempt has counted. */
+    void add(List<Request> requests, RollupSettings settings) {
         while (true) {
             Loaded loaded = load();
-            Position counted = loaded.index().counted();
-            int next = counted.epoch() != epoch || counted.offset() < offset ? 0 : counted.records();
-            if (next >= records.size() || (counted.epoch() == epoch && counted.offset() > offset)) {
+            List<Request> remaining = requests.stream()
+                    .dropWhile(each -> loaded.index().counted().includes(each.position()))
+                    .toList();
+            if (remaining.isEmpty()) {
                 return;
             }
             Map<RollupInterval, RollupWindow> changed = new LinkedHashMap<>();
-            next += aggregate(loaded.index(), records.subList(next, records.size()), changed);
+            int count = aggregate(loaded.index(), remaining, changed);
             store.metadata().addToProject(project, room::create);
-            Index index = new Index(new Position(epoch, offset, next), loaded.index().levels());
+            Index index = new Index(remaining.get(count - 1).position(), loaded.index().levels());
             var _ = commit(new Loaded(index, loaded.streamId()), changed, settings);
         }
     }
 
     /** Adds as many records to their windows as one commit can take, and returns their number. */
-    private int aggregate(Index index, List<HttpRequestRecord> records, Map<RollupInterval, RollupWindow> changed) {
+    private int aggregate(Index index, List<Request> records, Map<RollupInterval, RollupWindow> changed) {
         Map<RollupWindow, Map<EndpointKey, RequestAggregate>> added = new IdentityHashMap<>();
         long bytes = 0;
         int count = 0;
         for (; count < records.size() && bytes < CHANGED_BYTES_MAX && changed.size() < CHANGED_WINDOWS_MAX; count++) {
-            HttpRequestRecord record = records.get(count);
+            HttpRequestRecord record = records.get(count).record();
             EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
             for (RollupResolution resolution : RollupResolution.values()) {
                 RollupInterval interval = new RollupInterval(resolution, resolution.floor(record.timeMillis()));

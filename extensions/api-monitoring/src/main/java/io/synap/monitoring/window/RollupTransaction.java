@@ -41,6 +41,9 @@ final class RollupTransaction {
 
     private static final int BATCHES_MAX = 4096;
 
+    /** Backfilled records are stored together, because each commit rewrites their index. Checked between batches. */
+    private static final int PENDING_BACKFILLS_MAX = 5000;
+
     /** The soft heap limit for aggregates, checked between batches. */
     private static final int HEAP_BYTES_MAX = 8 << 20;
 
@@ -62,6 +65,7 @@ final class RollupTransaction {
     private final Map<RollupInterval, RollupCheckpoint.Open> unchangedWindows = new HashMap<>();
     private final Map<RollupInterval, RollupWindow> changedWindows = new LinkedHashMap<>();
     private final Map<Long, Map<EndpointKey, RequestAggregate>> aggregatesByMinute = new HashMap<>();
+    private final List<BackfillWindows.Request> pendingBackfills = new ArrayList<>();
 
     /**
      * Identifies the incarnation of the request record stream. If the stream is recreated, reading restarts at offset
@@ -123,6 +127,7 @@ final class RollupTransaction {
         Stream.of(RollupResolution.values()).forEach(this::sealClosedWindows);
         OptionalLong backlogStartMillis =
                 rollupStore.requestRoomInfo().map(this::aggregateBatches).orElse(OptionalLong.empty());
+        storeBackfills();
         aggregatesByMinute.forEach((start, series) -> {
             RollupWindow window = windowForUpdate(new RollupInterval(RollupResolution.MINUTE, start));
             series.forEach(
@@ -270,9 +275,20 @@ final class RollupTransaction {
             LOG.warn("the request rollup skips the rest of a batch: {}", e.getMessage());
             lostBatches++;
         }
-        if (!backfilled.isEmpty()) {
-            rollupStore.backfills().add(inputEpoch, event.offset(), backfilled, settings);
-            backfilledRecords += backfilled.size();
+        for (int i = 0; i < backfilled.size(); i++) {
+            BackfillWindows.Position position = new BackfillWindows.Position(inputEpoch, event.offset(), i + 1);
+            pendingBackfills.add(new BackfillWindows.Request(position, backfilled.get(i)));
+        }
+        if (pendingBackfills.size() >= PENDING_BACKFILLS_MAX) {
+            storeBackfills();
+        }
+    }
+
+    private void storeBackfills() {
+        if (!pendingBackfills.isEmpty()) {
+            rollupStore.backfills().add(pendingBackfills, settings);
+            backfilledRecords += pendingBackfills.size();
+            pendingBackfills.clear();
         }
     }
 
