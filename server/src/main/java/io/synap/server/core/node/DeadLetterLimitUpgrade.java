@@ -74,7 +74,7 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
         schedule();
     }
 
-    /** Call before a request sets a limit of dead letters, so that no later run takes it for the former default. */
+    /** Call before a request sets a limit of dead letters, so that no run takes it for the former default. */
     public static void onLimitRequested(ShardAccessor access, long limit) {
         if (limit == FORMER_DEFAULT) {
             access.requireWritableRole();
@@ -97,7 +97,7 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     /** Makes one run on the caller's thread. It must not overlap another run. */
     public void liftOnce() {
         try {
-            boolean isDone = node.records().get(RECORD) != null;
+            boolean isDone = false;
             while (!isDone && node.role() == ReplicationRole.PRIMARY) {
                 isDone = tryLiftAll() || closed.await(RETRY_SECONDS, TimeUnit.SECONDS);
             }
@@ -165,6 +165,10 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
 
     /** Reads and writes in one transaction, because a client may have changed the settings since the scan. */
     private void write(int index, int database, Supplier<Optional<Operation>> change) throws InterruptedException {
+        // A request can choose the limit during a run. The record is in another shard, so it is read before the lock.
+        if (node.records().get(RECORD) != null) {
+            return;
+        }
         ShardAccessor access = accessor == null ? node.newAccessor() : accessor;
         accessor = access;
         access.refreshClockAndBudget();

@@ -156,9 +156,12 @@ public final class SharedGroupService {
         return execute(new SharedGroupOperation.Delete(Bytes.of(room), validatedName(group)));
     }
 
-    public OperationOutcome configure(NativeRange room, NativeRange group, Config config) {
+    /** @param namesDeadLettersMax false if the request has only kept the group's current limit of dead letters */
+    public OperationOutcome configure(NativeRange room, NativeRange group, Config config, boolean namesDeadLettersMax) {
         validate(config);
-        DeadLetterLimitUpgrade.onLimitRequested(access, config.deadLettersMax());
+        if (namesDeadLettersMax) {
+            DeadLetterLimitUpgrade.onLimitRequested(access, config.deadLettersMax());
+        }
         return execute(new SharedGroupOperation.Configure(Bytes.of(room), validatedName(group), config));
     }
 

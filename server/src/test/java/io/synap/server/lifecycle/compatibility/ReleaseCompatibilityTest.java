@@ -9,6 +9,7 @@ import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DeadLetterLimitUpgrade;
+import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -171,6 +172,30 @@ class ReleaseCompatibilityTest {
                 upgrade.liftOnce();
             }
             assertThat(deadLettersMax(server, queue)).isEqualTo(100_000);
+        }
+    }
+
+    @Test
+    void groupWhoseOtherSettingsAreChangedIsStillLifted() throws Exception {
+        String group = "/api/v1/streams/orders/groups/billing";
+        String record = "dead-letter-limit-chosen";
+        try (TestServer server = open(LATEST, "data-closed", LATEST)) {
+            SystemRecordService records = server.node().records();
+            Eventually.holds(() -> deadLettersMax(server, group) == Integer.MAX_VALUE);
+            client.ask(server, "PUT " + group + " {\"dead_letters_max\":100000}");
+            Eventually.holds(() -> records.get(record) != null);
+            // Without the record, the group is as version 1.2 has left it.
+            var _ = records.remove(record, SystemRecordService.ANY_VERSION).toCompletableFuture().join();
+
+            client.ask(server, "PUT " + group + " {\"lease_ms\":7000}");
+            // Records are written in order, so this waits for one that the request may have stored.
+            var _ = records.remove("other", SystemRecordService.ANY_VERSION).toCompletableFuture().join();
+            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node())) {
+                upgrade.liftOnce();
+            }
+
+            assertThat(deadLettersMax(server, group)).isEqualTo(Integer.MAX_VALUE);
+            assertThat(client.ask(server, "GET " + group).findPath("lease_ms").asInt()).isEqualTo(7000);
         }
     }
 

@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
@@ -126,7 +127,8 @@ public final class ConsumerGroupAdminHandlers {
 
     private void configure(JsonObjectReader fields) {
         Config config = SharedGroupSettingsJson.read(fields, adapter.withGroup(SharedConsumerGroup::config));
-        OperationOutcomes.checked(adapter.groupService().configure(adapter.room(), adapter.group, config));
+        boolean namesLimit = fields.has(DeliveryFields.DEAD_LETTERS_MAX);
+        OperationOutcomes.checked(adapter.groupService().configure(adapter.room(), adapter.group, config, namesLimit));
     }
 
     /** Returns false if a request on another event loop has just created the group. */
