@@ -82,8 +82,8 @@ final class LogCountAlertCondition implements AlertCondition {
         }
 
         /**
-         * Forgets a deleted file. A group that may also have records of unknown sources keeps its counts, and loses only
-         * its labels.
+         * Forgets a deleted file. A group that may also have records of unknown sources keeps its counts, and loses
+         * only its labels.
          *
          * @return whether the group must be removed, because only the file had its labels
          */
