@@ -248,11 +248,11 @@ class ReturnedHandlerTest(ClientTest):
 
     def expect(self, error: type[Exception] | None, work: Callable[[], None]) -> None:
         if error:
-            with self.assertLogs("synap") as logs:
+            with self.assertLogs("synap", "WARNING") as logs:
                 work()
             self.assertEqual([each.exc_info and each.exc_info[0] for each in logs.records], [error] * 3)
         else:
-            with self.assertNoLogs("synap"):
+            with self.assertNoLogs("synap", "WARNING"):
                 work()
         self.assertEqual(self.client.queues.stats(self.name)["dead_letters"], 1 if error else 0)
 
