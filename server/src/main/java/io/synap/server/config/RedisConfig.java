@@ -45,22 +45,18 @@ public final class RedisConfig {
                 && !liveSettings.isReplicated(changeable.path());
     }
 
-    /** Changes one parameter. Returns the error line, or empty on success. */
-    public Optional<String> set(String name, String value) {
-        return set(List.of(name, value));
+    /** Whether the parameter maps to a setting that this server's cluster replicates. */
+    public boolean isReplicatedSetting(String name) {
+        return parameters.get(name.toLowerCase(Locale.ROOT)) instanceof RedisConfigParameter.Writable changeable
+                && liveSettings.isReplicated(changeable.path());
     }
 
     /**
-     * Changes several parameters, all or none.
+     * Changes several parameters, all or none, and completes when the cluster has committed the replicated settings.
      *
      * @param pairs alternating names and values
      * @return the error line without its leading minus, or empty on success
      */
-    public Optional<String> set(List<String> pairs) {
-        return set(pairs, liveSettings::applyLocally);
-    }
-
-    /** Like {@link #set(List)}, but completes when the cluster has committed the replicated settings. */
     public CompletableFuture<Optional<String>> commit(List<String> pairs) {
         List<CompletableFuture<Void>> commits = new ArrayList<>();
         Optional<String> error =

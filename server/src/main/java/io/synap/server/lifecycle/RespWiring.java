@@ -148,13 +148,18 @@ final class RespWiring implements RespAdminOperations {
     }
 
     @Override
-    public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
-        return mayWait ? redisConfig.commit(pairs) : CompletableFuture.completedFuture(redisConfig.set(pairs));
+    public CompletableFuture<Optional<String>> configSet(List<String> pairs) {
+        return redisConfig.commit(pairs);
     }
 
     @Override
     public boolean isNodeSetting(String parameter) {
         return redisConfig.isNodeSetting(parameter);
+    }
+
+    @Override
+    public boolean isReplicatedSetting(String parameter) {
+        return redisConfig.isReplicatedSetting(parameter);
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RedisConfigTest {
     private final LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
     private final RedisConfig names = new RedisConfig(liveSettings);
+
+    private Optional<String> set(String... pairs) {
+        return names.commit(List.of(pairs)).resultNow();
+    }
 
     @Test
     void configGetWildcardReturnsDefaultValues() {
@@ -83,15 +88,15 @@ class RedisConfigTest {
         "databases, 16, 16"
     })
     void configGetReturnsNormalizedValueAfterConfigSet(String name, String value, String readBack) {
-        assertThat(names.set(name, value)).isEmpty();
+        assertThat(set(name, value)).isEmpty();
         assertThat(names.get(name).values()).containsExactly(readBack);
     }
 
     @Test
     void settingMaxmemoryToZeroDerivesTheLimitFromContainerMemory() {
-        assertThat(names.set("maxmemory", "32mb")).isEmpty();
+        assertThat(set("maxmemory", "32mb")).isEmpty();
         assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(32 << 20);
-        assertThat(names.set("maxmemory", "0")).isEmpty();
+        assertThat(set("maxmemory", "0")).isEmpty();
         assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(ContainerMemory.budgetBytes());
     }
 
@@ -116,34 +121,34 @@ class RedisConfigTest {
                 "port | 1 | can't set immutable config"
             })
     void configSetRejectsAnInvalidValueWithTheSameErrorTextAsRedis(String name, String value, String problem) {
-        assertThat(names.set(name, value))
+        assertThat(set(name, value))
                 .contains("ERR CONFIG SET failed (possibly related to argument '%s') - %s".formatted(name, problem));
         assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
     }
 
     @Test
     void configSetRejectsAnUnknownParameterWithTheSameErrorTextAsRedis() {
-        assertThat(names.set("Hash-Seed", "1"))
+        assertThat(set("Hash-Seed", "1"))
                 .contains("ERR Unknown option or number of arguments for CONFIG SET - 'Hash-Seed'");
     }
 
     @Test
     void configSetWithMultipleParametersIsAtomic() {
-        assertThat(names.set(List.of("timeout", "5", "maxclients", "0"))).isPresent();
+        assertThat(set("timeout", "5", "maxclients", "0")).isPresent();
         assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
-        assertThat(names.set(List.of("timeout", "5", "maxclients", "6"))).isEmpty();
+        assertThat(set("timeout", "5", "maxclients", "6")).isEmpty();
         assertThat(liveSettings.config().resp().connectionsMax()).isEqualTo(6);
-        assertThat(names.set(List.of("timeout", "invalid", "TIMEOUT", "6")))
+        assertThat(set("timeout", "invalid", "TIMEOUT", "6"))
                 .contains("ERR CONFIG SET failed (possibly related to argument 'timeout') - duplicate parameter");
-        assertThat(names.set(List.of("timeout"))).contains("ERR wrong number of arguments for 'config|set' command");
+        assertThat(set("timeout")).contains("ERR wrong number of arguments for 'config|set' command");
     }
 
     @Test
     void listenersAreNotifiedOnlyOfValidChanges() {
         List<EvictionPolicy> heard = new ArrayList<>();
         liveSettings.onChange(config -> heard.add(config.memory().policy()));
-        names.set("maxmemory-policy", "allkeys-lru");
-        names.set("maxmemory-policy", "bad");
+        var _ = set("maxmemory-policy", "allkeys-lru");
+        var _ = set("maxmemory-policy", "bad");
         assertThat(heard).containsExactly(EvictionPolicy.ALLKEYS_LRU);
     }
 

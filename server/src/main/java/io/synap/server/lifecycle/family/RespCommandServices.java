@@ -32,6 +32,11 @@ public record RespCommandServices(
     }
 
     @Override
+    public boolean isReplicatedSetting(String parameter) {
+        return admin.isReplicatedSetting(parameter);
+    }
+
+    @Override
     public boolean declaresNoWrites(CommandSpec command, RespArguments arguments) {
         return scripts.declaresNoWrites(command, arguments);
     }

@@ -129,6 +129,12 @@ public final class MultiExecTransaction {
         if (FORBIDDEN_COMMANDS.contains(spec.redisName()) || command.isAclUserCommand(arguments)) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
+        if (command.setsParameter(arguments, call.loop().shared().handlers()::isReplicatedSetting)) {
+            // EXEC holds its shards, so it cannot wait for the commit of the setting.
+            throw RespCommandContext.error(
+                    "a cluster cannot change a replicated setting in a transaction; send CONFIG SET outside the"
+                            + " transaction");
+        }
         if (!call.accessFilter().allowsAllNames()) {
             // Throws if the client may not access one of the keys.
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::checkedKeyAddress);

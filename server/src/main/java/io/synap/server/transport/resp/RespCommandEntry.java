@@ -12,6 +12,7 @@ import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -147,15 +148,21 @@ public record RespCommandEntry(
                         || isClientSubcommand("UNPAUSE", arguments);
             case "slowlog" -> count == 2 && arguments.is(1, "RESET");
             case "acl" -> count == 3 && arguments.is(1, "LOG") && arguments.is(2, "RESET");
-            // In CONFIG SET, the parameter names are at the indexes 2, 4 and so on.
             case "config" ->
-                (count > 2 && arguments.is(1, "SET"))
-                        ? IntStream.range(1, count / 2)
-                                .mapToObj(pair -> arguments.latin1(2 * pair))
-                                .anyMatch(handlers::isNodeSetting)
-                        : count == 2 && arguments.is(1, "RESETSTAT");
+                setsParameter(arguments, handlers::isNodeSetting) || (count == 2 && arguments.is(1, "RESETSTAT"));
             default -> false;
         };
+    }
+
+    /** Returns whether the request is a CONFIG SET of a parameter that matches the filter. */
+    boolean setsParameter(RespArguments arguments, Predicate<String> filter) {
+        // The parameter names are at the indexes 2, 4 and so on.
+        return lowerName.equals("config")
+                && arguments.count() > 2
+                && arguments.is(1, "SET")
+                && IntStream.range(1, arguments.count() / 2)
+                        .mapToObj(pair -> arguments.latin1(2 * pair))
+                        .anyMatch(filter);
     }
 
     /** Returns whether CLIENT PAUSE WRITE delays the request. As in Redis, that includes PUBLISH and PFCOUNT. */

@@ -12,6 +12,9 @@ public interface RespHandlerProvider {
     /** Whether CONFIG SET of this parameter changes only the node that executes it. */
     boolean isNodeSetting(String parameter);
 
+    /** Whether CONFIG SET of this parameter waits for a commit in the cluster. */
+    boolean isReplicatedSetting(String parameter);
+
     /** Whether the script or function that a request runs has the flag {@code no-writes}; false if it is unknown. */
     boolean declaresNoWrites(CommandSpec command, RespArguments arguments);
 

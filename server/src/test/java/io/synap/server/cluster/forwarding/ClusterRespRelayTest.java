@@ -367,12 +367,22 @@ class ClusterRespRelayTest {
                         "INFO server",
                         "CONFIG GET port",
                         "CLIENT LIST",
-                        "CONFIG SET timeout 0 hz 10",
+                        "CONFIG SET hz 10",
                         "EXEC"))
                 .contains("tcp_port:" + members.get(leader).respPort())
                 .endsWith(", OK]");
         assertThat(call(client, "MULTI", "TIME", "CLIENT ID", "EXEC"))
                 .endsWith("], " + call(client, "CLIENT ID") + "]");
+    }
+
+    @Test
+    void transactionCannotChangeAReplicatedSetting() throws IOException {
+        for (int member : List.of(leader, follower())) {
+            RespClient client = connect(member);
+            assertThat(call(client, "MULTI", "SET beside 1", "CONFIG SET hz 10 TIMEOUT 900", "EXEC"))
+                    .contains("cannot change a replicated setting", "EXECABORT");
+            assertThat(call(client, "EXISTS beside", "CONFIG GET timeout")).isEqualTo("0 [timeout, 0]");
+        }
     }
 
     @Test

@@ -347,7 +347,7 @@ public final class RespTestServer implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
+        public CompletableFuture<Optional<String>> configSet(List<String> pairs) {
             return names.commit(pairs);
         }
 

@@ -18,15 +18,19 @@ public interface RespAdminOperations {
      * Changes settings by their Redis names, all or none.
      *
      * @param pairs alternating names and values
-     * @param mayWait false if the returned future must already be complete; a cluster then commits replicated settings
-     *     afterwards
-     * @return the error line without its leading minus, or empty on success
+     * @return the error line without its leading minus, or empty on success; already complete unless a setting is
+     *     replicated
      */
-    CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait);
+    CompletableFuture<Optional<String>> configSet(List<String> pairs);
 
     /** Whether CONFIG SET of this parameter changes only the node that executes it. */
     default boolean isNodeSetting(String parameter) {
         return true;
+    }
+
+    /** Whether CONFIG SET of this parameter waits for a commit in the cluster. */
+    default boolean isReplicatedSetting(String parameter) {
+        return false;
     }
 
     /** Adds lines to a section of INFO, whose name is in lower case. */

@@ -78,8 +78,7 @@ final class RespConfigCommands {
         for (int i = 2; i < call.count(); i++) {
             pairs.add(call.text(i));
         }
-        CompletableFuture<Optional<String>> result =
-                admin.configSet(pairs, !call.access().isInTransaction());
+        CompletableFuture<Optional<String>> result = admin.configSet(pairs);
         if (result.isDone() && !result.isCompletedExceptionally()) {
             writeResult(call.reply(), result.resultNow());
         } else {
