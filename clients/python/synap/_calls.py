@@ -23,6 +23,8 @@ _ENVELOPE_BYTES_MAX = 180
 _REPEAT_SECONDS_MAX = 9 * 60
 # The server stops reading from a connection with more than 1,024 blocked commands.
 _WAITS_MAX = 1000
+# Other writes wait for the backoff of a refused one.
+_WRITE_DOUBLINGS_MAX = 4
 
 
 class Session:
@@ -154,6 +156,8 @@ class Calls:
         self._held: OrderedDict[int, Call] = OrderedDict()
         """The long polls above the limit of the connection."""
         self._delayed: dict[int, Call] = {}
+        self._refused_writes: set[Call] = set()
+        """The delayed calls of `_session`. No write passes them, because the server would refuse their retries then."""
         self._next_due = math.inf
         self._waits: set[Call] = set()
         """The long polls on the connection."""
@@ -174,6 +178,8 @@ class Calls:
 
     def _delay(self, call: Call) -> None:
         self._delayed[call.id] = call
+        if call.session is self._session:
+            self._refused_writes.add(call)
         self._next_due = min(self._next_due, call.due)
 
     def release_due(self) -> None:
@@ -181,6 +187,8 @@ class Calls:
         if (now := time.monotonic()) < self._next_due:
             return
         due = [call for call in self._delayed.values() if call.due <= now]
+        if not self._refused_writes.isdisjoint(due):
+            due = sorted(self._refused_writes.union(due), key=lambda call: call.id)
         due += [call for call in self._held.values() if call.wait_ends <= now]
         # They go first, because a later call can be waiting for their numbers to be answered.
         for call in reversed(due):
@@ -205,6 +213,8 @@ class Calls:
             if wait_millis and not can_wait:
                 self._hold(queue.pop(call.id))
                 continue
+            if call.is_numbered and self._refused_writes and queue is self._unsent:
+                return None
             if not call.number and call.is_numbered and not self._number(call, alone=wait_millis > 0):
                 return None
             del queue[call.id]
@@ -249,7 +259,8 @@ class Calls:
         error = server_error(answer["code"], answer["error"])
         call.in_doubt = error.code == "LEADER_LOST" or (call.in_doubt and error.code != "CANCELLED")
         if self._tries_again(call, error) and (not call.done or call.may_have_popped):
-            call.due = time.monotonic() + pause(call.refusals, self._backoff)
+            doublings = min(call.refusals, _WRITE_DOUBLINGS_MAX) if call.session is self._session else call.refusals
+            call.due = time.monotonic() + pause(doublings, self._backoff)
             call.refusals += 1
             call.last_refusal = error
             self._delay(call)
@@ -357,7 +368,7 @@ class Calls:
             if call.transient or (call.done and not call.may_have_popped):
                 self._remove(call)
         self._unsent = OrderedDict(self.open)
-        for emptied in (self._held, self._delayed, self._waits):
+        for emptied in (self._held, self._delayed, self._refused_writes, self._waits):
             emptied.clear()
 
     def fail(self, call: Call, error: SynapError) -> None:
@@ -393,6 +404,7 @@ class Calls:
         self._changed()
 
     def _dequeue(self, call: Call) -> None:
+        self._refused_writes.discard(call)
         for queue in (self._cancels, self._unsent, self._held, self._delayed):
             if call.id in queue:
                 del queue[call.id]

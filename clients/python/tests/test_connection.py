@@ -29,8 +29,13 @@ from synap import (
     UnavailableError,
 )
 from synap._calls import Call, Calls
+from synap._websocket import WebSocket
 
 from .servers import BACKOFF, LIMIT, ClientTest, Proxy, Server, take, temporary_folder, until
+
+
+def refuse(calls: Calls, call: Call) -> None:
+    calls.answered({"request_id": call.id, "success": False, "code": "SHARD_MOVING", "error": "retry later"}, "")
 
 
 class CallTest(ClientTest):
@@ -70,6 +75,55 @@ class CallTest(ClientTest):
 
         self.assertEqual([deliver(each) for each in originals], [None, "SESSION_NUMBER_PASSED"])
         self.assertEqual(self.client.kv.get(self.name), "later")
+
+    def test_refused_write_is_not_executed_after_a_later_one(self) -> None:
+        connection = self.open_websocket()
+        websocket, calls = WebSocket(), Calls(lambda: None, (0, 0), 1024)
+
+        def deliver(message: bytes | None) -> None:
+            websocket.send(message or b"")
+            connection.sendall(websocket.unsent)
+            websocket.unsent.clear()
+            while (reply := next(websocket.messages(), None)) is None:
+                websocket.feed(connection.recv(4096))
+            calls.answered(json.loads(reply), reply)
+
+        first, second = (Call("kv.set", {"key": self.name, "value": value}) for value in "12")
+        calls.add(first)
+        calls.add(second)
+        _, later = iter(calls.next_message, None)
+        refuse(calls, first)
+        deliver(later)
+        calls.release_due()
+        deliver(calls.next_message())
+
+        self.assertEqual(self.client.kv.get(self.name), "2")
+        self.assertEqual([each.error and each.error.code for each in (first, second)], ["SESSION_NUMBER_PASSED", None])
+
+    def open_websocket(self) -> socket.socket:
+        connection = socket.create_connection(("127.0.0.1", self.server.port), LIMIT)
+        self.addCleanup(connection.close)
+        connection.sendall(
+            b"GET /ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+            b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n"
+        )
+        with connection.makefile("rb") as response:
+            self.assertIn(b" 101 ", list(iter(response.readline, b"\r\n"))[0])
+        return connection
+
+    def test_refused_writes_are_retried_in_order_and_before_new_ones(self) -> None:
+        calls = Calls(lambda: None, (LIMIT, LIMIT), 1024)
+        first, second, third = (Call("kv.set", {"key": self.name, "value": value}) for value in "123")
+        calls.add(first)
+        calls.add(second)
+        self.assertEqual(len(list(iter(calls.next_message, None))), 2)
+        with patch("synap._calls.pause", side_effect=[LIMIT, 0]):
+            refuse(calls, first)
+            calls.add(third)
+            self.assertIsNone(calls.next_message())
+            refuse(calls, second)
+        calls.release_due()
+        self.assertEqual([json.loads(each)["number"] for each in iter(calls.next_message, None)], [1, 2, 3])
 
     def test_hook_that_refuses_a_retry_leaves_the_outcome_unknown(self) -> None:
         calls, call = Calls(lambda: None, BACKOFF, 1024), Call("stream.publish", {"room": self.name})

@@ -224,8 +224,9 @@ public final class CommandExecutor {
                         ErrorCode.NOT_SUPPORTED,
                         "'" + command.name() + "' cannot be part of a session; send it without a number");
             }
-            if (reply.isFailoverRetry()) {
-                session.checkOrder(node.engine());
+            // A denied rate limiter call leaves no record, so every retry of one would look overtaken.
+            if (reply.isFailoverRetry() || (reply.isRetry() && reply.isPipelined() && !isRateLimit(command))) {
+                session.checkOrder(node.engine(), reply.isFailoverRetry());
             }
             if (reply.isRetry()) {
                 session.markRetry();
@@ -255,10 +256,13 @@ public final class CommandExecutor {
     public static void configureNoOpRecording(PendingReply reply, CommandSpec command) {
         if (reply.session != null) {
             // A denied rate limiter call must not cost a log record, and executing it twice removes no data.
-            boolean isRateLimit = command.name().equals("limit.take");
-            reply.session.setForgetsNoOps(
-                    !command.mayWrite() || (isRateLimit && reply.attempt.isFirst() && !reply.isFailoverRetry()));
+            reply.session.setForgetsNoOps(!command.mayWrite()
+                    || (isRateLimit(command) && reply.attempt.isFirst() && !reply.isFailoverRetry()));
         }
+    }
+
+    private static boolean isRateLimit(CommandSpec command) {
+        return command.name().equals("limit.take");
     }
 
     /**

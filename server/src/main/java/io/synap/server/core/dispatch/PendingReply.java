@@ -265,6 +265,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return links.fence();
     }
 
+    /** Whether the transport executes a client's requests in order. Concurrent HTTP requests have no order. */
+    protected boolean isPipelined() {
+        return false;
+    }
+
     /** Whether a forwarding member is retrying the request, because it lost the leader before the reply. */
     protected boolean isFailoverRetry() {
         return false;

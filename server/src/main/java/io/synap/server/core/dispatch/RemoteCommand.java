@@ -44,7 +44,8 @@ public record RemoteCommand(
                 0,
                 request.durability(),
                 request.attempt,
-                request.isFailoverRetry(),
+                // The flag makes the receiver check the order of the session, which a client's retry needs too.
+                request.isFailoverRetry() || (request.session != null && request.isRetry() && request.isPipelined()),
                 Optional.empty());
     }
 

@@ -11,6 +11,8 @@ import io.synap.protocol.oplog.IdempotencySessionId;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one request in an idempotency session, which works like Kafka's idempotent producer: the client numbers
@@ -31,8 +33,8 @@ public final class IdempotencySequencer {
 
     /** The numbers of the remaining operations of a {@link Subset}; none for a whole request. */
     private Iterator<Integer> subsetOperations = Collections.emptyIterator();
-    /** Whether a later request of the session was executed first, see {@link #checkOrder}. */
-    private boolean overtaken;
+    /** The error for a retry that a later request has overtaken, see {@link #checkOrder}; otherwise null. */
+    private @Nullable ErrorCode overtakenError;
 
     private boolean forgetsNoOps;
     private boolean retry;
@@ -89,33 +91,45 @@ public final class IdempotencySequencer {
 
     /**
      * Forbids the writes of a retry if no shard remembers the request, but a later request of the session was executed.
-     * The original may have been an unrecorded no-op: retrying a GETDEL that found nothing would remove the value of
-     * the SET that followed it. The caller must hold no shard lock.
+     * The original may have been refused, or an unrecorded no-op, and its retry would overwrite the later request. All
+     * shards count, because a transaction is recorded in only one of its shards. The caller must hold no shard lock.
+     *
+     * @param isFailoverRetry whether a member has sent the retry; otherwise the client has
      */
-    public void checkOrder(StorageEngine engine) {
-        boolean isRemembered = false;
-        boolean hasLaterRequest = false;
-        for (int index = 0; index < HashSlots.SHARDS && !isRemembered; index++) {
+    public void checkOrder(StorageEngine engine, boolean isFailoverRetry) {
+        // In this order, the check is also right while an earlier connection executes the original and its successors.
+        boolean isOvertaken = anyShard(engine, shard -> shard.sessions().hasExecutedAfter(session, requestNumber))
+                && !anyShard(engine, shard -> shard.sessions().hasResult(session, requestNumber));
+        // The sender of a subset would take LEADER_LOST for a change of roles, and send it again.
+        ErrorCode error = isFailoverRetry && !subsetOperations.hasNext()
+                ? ErrorCode.LEADER_LOST
+                : ErrorCode.SESSION_NUMBER_PASSED;
+        overtakenError = isOvertaken ? error : null;
+    }
+
+    private static boolean anyShard(StorageEngine engine, Predicate<Shard> condition) {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = engine.shard(index);
             if (shard.isServed()) {
                 shard.lockForInspection();
                 try {
-                    isRemembered = shard.sessions().hasResult(session, requestNumber);
-                    hasLaterRequest |= shard.sessions().hasExecutedAfter(session, requestNumber);
+                    if (condition.test(shard)) {
+                        return true;
+                    }
                 } finally {
                     shard.unlock();
                 }
             }
         }
-        overtaken = hasLaterRequest && !isRemembered;
+        return false;
     }
 
     /**
      * Exempts a blocking request from {@link #checkOrder}, because later requests can overtake it even without a
-     * failover.
+     * retry.
      */
     public void allowOvertaking() {
-        overtaken = false;
+        overtakenError = null;
     }
 
     /**
@@ -165,13 +179,13 @@ public final class IdempotencySequencer {
         return isOutcomeRecorded ? 0 : usedShards;
     }
 
-    /**
-     * Fails with LEADER_LOST (outcome unknown) if {@link #checkOrder} found that a later request has overtaken this
-     * retry.
-     */
-    private void ensureInOrder() {
-        if (overtaken) {
-            throw new SynapException(ErrorCode.LEADER_LOST);
+    /** Throws if {@link #checkOrder} found that a later request has overtaken this retry, unless it only reads. */
+    void ensureInOrder() {
+        if (overtakenError != null && !forgetsNoOps) {
+            throw new SynapException(
+                    overtakenError,
+                    "the retry of number " + requestNumber
+                            + " was not executed, because a later request of its session was executed first");
         }
     }
 
@@ -201,7 +215,6 @@ public final class IdempotencySequencer {
      * whole request.
      */
     void stampWhole(long operation, long target) {
-        ensureInOrder();
         IdempotencyHeader.copyWithHeader(
                 operation, target, session.high(), session.low(), requestNumber, answeredBelow, 0);
     }

@@ -79,6 +79,7 @@ public final class IdempotentRequestExecutor {
                 session.markOutcomeRecorded();
                 return storedReply(replyShard, probe, status, command);
             }
+            session.ensureInOrder();
             session.addUsedShards(1L << replyShard);
             boolean remembersNoOp = false;
             byte[] reply = new byte[0];

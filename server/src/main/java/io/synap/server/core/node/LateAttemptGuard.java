@@ -178,6 +178,7 @@ public final class LateAttemptGuard {
      * Encodes an empty REMEMBER operation, stamped as the request's first operation. It is valid until the next call.
      */
     long probe(IdempotencySequencer session) {
+        session.ensureInOrder();
         long target = buffer.ensureCapacity(EncodedOperation.PREFIX_BYTES_MAX, 0);
         var _ = OperationCodec.encode(
                 new ShardControlOperation.CacheReply(0, Bytes.EMPTY), target + IdempotencyHeader.BYTES);

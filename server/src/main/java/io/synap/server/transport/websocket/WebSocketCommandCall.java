@@ -210,6 +210,11 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     @Override
+    protected boolean isPipelined() {
+        return true;
+    }
+
+    @Override
     protected boolean isFailoverRetry() {
         return failoverRetries > 0;
     }
