@@ -457,8 +457,8 @@ public final class ConformanceAdapter {
                 .grace(millis(request, "grace_ms"));
         Function<GroupDelivery<String>, CompletableFuture<String>> handler = each -> handle(
                 event(id).put("value", each.value()).put("receipt", each.receipt()),
-                finish ->
-                        commit(synap, finish, steps -> steps.rooms().group(room, group).ack(each)));
+                finish -> commit(
+                        synap, finish, steps -> steps.rooms().group(room, group).ack(each)));
         return blocking ? setup.handle(each -> handler.apply(each).join()) : setup.handleAsync(handler::apply);
     }
 

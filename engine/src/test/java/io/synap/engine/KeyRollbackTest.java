@@ -118,8 +118,7 @@ final class KeyRollbackTest {
 
     private int sizeOf(Shard shard, Bytes name) {
         return EngineFixture.withEncoded(new KvOperation.Persist(name), operation -> {
-            long entry =
-                    shard.peek(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), now);
+            long entry = shard.peek(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation), now);
             return entry == 0 || KeyValueEntry.isString(entry) ? 0 : (int) CollectionCursor.size(entry, now);
         });
     }

@@ -137,7 +137,9 @@ final class KeyUndoJournalTest {
             assertThat(handle.length()).isEqualTo(100_001);
             long end = arena.allocate(3).address();
             handle.copy(99_998, 3, end);
-            assertThat(RawMemory.toArray(end, 3)).asString(StandardCharsets.UTF_8).isEqualTo("abc");
+            assertThat(RawMemory.toArray(end, 3))
+                    .asString(StandardCharsets.UTF_8)
+                    .isEqualTo("abc");
         }
     }
 
@@ -149,7 +151,8 @@ final class KeyUndoJournalTest {
         store.apply(addScored(0, 1, /* score= */ -7));
 
         try (CollectionCursor items = Objects.requireNonNull(store.withEntry(
-                KEY, entry -> new CollectionCursor().open(shard, entry, store.now).retain()))) {
+                KEY,
+                entry -> new CollectionCursor().open(shard, entry, store.now).retain()))) {
             shard.rollBack();
 
             assertThat(shard.digest()).isEqualTo(digest);

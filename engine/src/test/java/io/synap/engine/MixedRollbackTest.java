@@ -225,7 +225,8 @@ final class MixedRollbackTest {
             writer.begin(OperationType.ROOM_EXPIRE, OperationFlags.HAS_DEADLINE, key, copyName.length(), now + 1, 0);
             return Step.ofEncoded(writer.end(), now).inDatabase(1);
         }));
-        steps.add(Step.ofEncoded(writer.begin(OperationType.ROOM_EXPIRED, copyName).end(), now + 1)
+        steps.add(Step.ofEncoded(
+                        writer.begin(OperationType.ROOM_EXPIRED, copyName).end(), now + 1)
                 .inDatabase(1));
         return steps;
     }

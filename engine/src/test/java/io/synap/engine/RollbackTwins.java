@@ -242,7 +242,9 @@ public final class RollbackTwins implements AutoCloseable {
                 .as("the native memory of keys")
                 .isZero();
         assertThat(leader.retainedBytes()).as("retained large values").isZero();
-        assertThat(bytesOutsideKeySlabs()).as("the native memory of the other families").isEqualTo(emptyBytes);
+        assertThat(bytesOutsideKeySlabs())
+                .as("the native memory of the other families")
+                .isEqualTo(emptyBytes);
     }
 
     /** The allocated pages without those of the key slabs, where the hash table of each database has a segment. */

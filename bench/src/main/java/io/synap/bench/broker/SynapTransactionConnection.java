@@ -20,7 +20,8 @@ final class SynapTransactionConnection implements TransactionBenchClient.Connect
 
     @Override
     public void setAllIfFirstIsAbsent(long firstKey, int count) throws IOException {
-        StringBuilder body = new StringBuilder("{\"commands\":[{\"command\":\"transaction.require\",\"payload\":{\"key\":\"")
+        StringBuilder body = new StringBuilder(
+                        "{\"commands\":[{\"command\":\"transaction.require\",\"payload\":{\"key\":\"")
                 .append(keyName(firstKey))
                 .append("\",\"absent\":true}}");
         for (long key = firstKey; key < firstKey + count; key++) {
@@ -53,7 +54,8 @@ final class SynapTransactionConnection implements TransactionBenchClient.Connect
         int length = -1;
         for (String line = connection.readLine(); !line.isEmpty(); line = connection.readLine()) {
             if (line.regionMatches(/* ignoreCase= */ true, 0, CONTENT_LENGTH, 0, CONTENT_LENGTH.length())) {
-                length = Integer.parseInt(line.substring(CONTENT_LENGTH.length()).strip());
+                length =
+                        Integer.parseInt(line.substring(CONTENT_LENGTH.length()).strip());
             }
         }
         int start = connection.take(length);

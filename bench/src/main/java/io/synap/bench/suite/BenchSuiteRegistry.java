@@ -538,7 +538,9 @@ public final class BenchSuiteRegistry {
                 .ifPresent(targetAdder(
                         transactions, "etcd", new TransactionBenchClient(TransactionBenchClient.Protocol.ETCD)));
         plan.add("set", new ClusterWriteBenchmark(keys))
-                .add("transactions", new BrokerThroughputBenchmark("cluster.transactions", Spec.TRANSACTION, transactions))
+                .add(
+                        "transactions",
+                        new BrokerThroughputBenchmark("cluster.transactions", Spec.TRANSACTION, transactions))
                 .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
                 .add("failover", new FailoverBenchmark(failoverTargets))
                 .add("kills", new LeaderKillBenchmark())

@@ -58,9 +58,7 @@ public final class CollectionCliCommands {
         group.command("flush", "Flush the script cache.").calls("script.flush", CliResultPrinter.result());
         group.command("kill", "Kill long-running scripts that have not written.")
                 .calls("script.kill", CliResultPrinter.result());
-        group.command(
-                        "transaction",
-                        "Execute all of these commands or none. Exit code 1 if a condition has failed.")
+        group.command("transaction", "Execute all of these commands or none. Exit code 1 if a condition has failed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(CliParameter.json("--watch JSON", "watch", "Expected version of each watched key."))
                 .with(CliParameter.json(

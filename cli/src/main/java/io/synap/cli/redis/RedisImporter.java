@@ -205,7 +205,8 @@ final class RedisImporter {
         } catch (SynapClientException e) {
             checkpoint.skip(RedisImportTarget.refusalReason(e), key);
         }
-        if (batch.size() >= Math.clamp(checkpoint.imported, FIRST_BATCH_KEYS, BATCH_KEYS_MAX) || batchBytes > BATCH_BYTES) {
+        if (batch.size() >= Math.clamp(checkpoint.imported, FIRST_BATCH_KEYS, BATCH_KEYS_MAX)
+                || batchBytes > BATCH_BYTES) {
             flush();
         }
     }

@@ -33,8 +33,7 @@ public enum ClientFault {
             ErrorCode.Kind.REJECTED,
             "another worker joined the group with the same member name",
             "give each worker a different name, or no name"),
-    TRANSACTION_ABORTED(
-            ErrorCode.Kind.REJECTED, "a condition of the transaction does not hold", "nothing was changed"),
+    TRANSACTION_ABORTED(ErrorCode.Kind.REJECTED, "a condition of the transaction does not hold", "nothing was changed"),
     PROTOCOL_BROKEN(
             ErrorCode.Kind.FAULT,
             "the server violated the protocol",

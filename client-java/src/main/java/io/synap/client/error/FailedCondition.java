@@ -13,4 +13,5 @@ import java.util.OptionalLong;
  * @param part the field of the hash, the partition of the group, or the receipt
  * @param current the version of a watched key, the next offset of a room, or the committed offset
  */
-public record FailedCondition(String type, OptionalInt step, String name, Optional<String> part, OptionalLong current) {}
+public record FailedCondition(
+        String type, OptionalInt step, String name, Optional<String> part, OptionalLong current) {}

@@ -135,7 +135,8 @@ public final class GroupWorkerBuilder<T> {
                         consumer,
                         Optional.of(lease),
                         (unreadable, reason) -> listener.handlerFailed(List.of(unreadable), reason)),
-                ObservedHandler.of(caller, room, delivery -> delivery.event().headers(), acknowledger.tracking(handler)),
+                ObservedHandler.of(
+                        caller, room, delivery -> delivery.event().headers(), acknowledger.tracking(handler)),
                 acknowledger,
                 options,
                 executor,

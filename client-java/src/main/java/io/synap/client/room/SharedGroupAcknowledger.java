@@ -62,7 +62,9 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>>, Tr
         for (String receipt : settledReceipts(step)) {
             // This is atomic with the removal from `running`, so no entry outlasts its handler.
             running.computeIfPresent(receipt, (key, isSettled) -> {
-                transactions.computeIfAbsent(key, absent -> new HandlerTransactions()).add(outcome);
+                transactions
+                        .computeIfAbsent(key, absent -> new HandlerTransactions())
+                        .add(outcome);
                 return isSettled;
             });
         }
@@ -94,8 +96,9 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>>, Tr
 
     @Override
     public void failed(List<GroupDelivery<T>> items, Throwable reason) {
-        failures.addAll(
-                unsettled(items).stream().map(each -> new Failed<>(each, reason)).toList());
+        failures.addAll(unsettled(items).stream()
+                .map(each -> new Failed<>(each, reason))
+                .toList());
     }
 
     @Override

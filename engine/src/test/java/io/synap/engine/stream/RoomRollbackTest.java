@@ -16,12 +16,12 @@ import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.ShardControlOperation;
-import io.synap.protocol.oplog.SharedGroupOperation.Retry;
-import io.synap.protocol.oplog.SharedGroupOperation.Selection;
-import io.synap.protocol.oplog.SharedGroupOperation.Target;
 import io.synap.protocol.oplog.SharedGroupOperation;
 import io.synap.protocol.oplog.SharedGroupOperation.Config;
+import io.synap.protocol.oplog.SharedGroupOperation.Retry;
+import io.synap.protocol.oplog.SharedGroupOperation.Selection;
 import io.synap.protocol.oplog.SharedGroupOperation.Start;
+import io.synap.protocol.oplog.SharedGroupOperation.Target;
 import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.oplog.StreamOperation.NewEvent;
 import io.synap.protocol.oplog.StreamOperation.Settings;
@@ -219,10 +219,12 @@ final class RoomRollbackTest {
             assertThat(fixture.apply(new SharedGroupOperation.Redrive(ROOM, GROUP, second, 0, 0))
                             .applied())
                     .isTrue();
-            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset()).isEqualTo(2);
+            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset())
+                    .isEqualTo(2);
             fixture.shard.rollBack();
 
-            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset()).isZero();
+            assertThat(requireNonNull(fixture.room("r").groups()).protectedOffset())
+                    .isZero();
         }
     }
 

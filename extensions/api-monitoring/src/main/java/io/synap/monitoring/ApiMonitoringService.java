@@ -46,8 +46,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         rollupWorker = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
         captureStore = new HttpCaptureStore(store, replaySettings, replayCounters);
-        ingest = new RequestIngestCommands(
-                store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore);
+        ingest = new RequestIngestCommands(store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore);
         ingest.register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);

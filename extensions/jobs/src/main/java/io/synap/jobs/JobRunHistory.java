@@ -191,7 +191,8 @@ final class JobRunHistory {
         try {
             List<Long> messageIds =
                     contents.commit(transaction).stream().map(List::getFirst).toList();
-            var _ = onPublished(contents, type, jobs.stream().map(UnpublishedJob::run).toList(), messageIds);
+            var _ = onPublished(
+                    contents, type, jobs.stream().map(UnpublishedJob::run).toList(), messageIds);
         } catch (JobTransaction.PublishRefusedException e) {
             publishTicks(contents, type, jobs.subList(0, e.publishIndex()), schedule);
             List<JobRun> cancelled = jobs.stream()

@@ -110,8 +110,8 @@ final class JobTransaction {
         for (List<UnpublishedJob> jobs : publishes) {
             List<Arguments> messages =
                     jobs.stream().map(UnpublishedJob::message).toList();
-            steps.add(step(
-                    PUBLISH, Arguments.none().text("queue", queueOf(jobs)).objects("messages", messages)));
+            steps.add(
+                    step(PUBLISH, Arguments.none().text("queue", queueOf(jobs)).objects("messages", messages)));
             steps.add(storeStep(events.subList(from, from + jobs.size())));
             from += jobs.size();
         }
@@ -150,7 +150,8 @@ final class JobTransaction {
         if (!results.isArray()) {
             return Optional.empty();
         }
-        JsonNode lastEvents = results.get(publishes.isEmpty() ? 0 : results.size() - 1).required("events");
+        JsonNode lastEvents =
+                results.get(publishes.isEmpty() ? 0 : results.size() - 1).required("events");
         List<List<Long>> messageIds = IntStream.range(0, publishes.size())
                 .mapToObj(index -> results.get(firstPublishStep() + 2 * index)
                         .required("messages")
@@ -158,8 +159,8 @@ final class JobTransaction {
                         .map(message -> message.required("message_id").asLong())
                         .toList())
                 .toList();
-        return Optional.of(
-                new Outcome(lastEvents.get(lastEvents.size() - 1).required("offset").asLong(), messageIds));
+        return Optional.of(new Outcome(
+                lastEvents.get(lastEvents.size() - 1).required("offset").asLong(), messageIds));
     }
 
     private int firstPublishStep() {

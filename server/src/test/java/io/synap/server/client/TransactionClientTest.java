@@ -371,11 +371,11 @@ final class TransactionClientTest {
 
     private List<String> recordedAtOffset(String group, long offset) {
         Eventually.until(() -> client.groups()
-                        .blocking()
-                        .offsets(group)
-                        .getFirst()
-                        .committedOffset()
-                        .equals(OptionalLong.of(offset)));
+                .blocking()
+                .offsets(group)
+                .getFirst()
+                .committedOffset()
+                .equals(OptionalLong.of(offset)));
         return Caller.await(client.lists(Codec.text()).range(group + ":seen", 0, -1));
     }
 }

@@ -87,7 +87,8 @@ public final class AlertStateTracker {
             long nowMillis,
             int cooldownAlertsMax) {
         Map<String, Alert> unmatched = new LinkedHashMap<>();
-        previousAlerts.forEach(alert -> unmatched.put(policy.groupKey(alert.finding().labels()), alert));
+        previousAlerts.forEach(
+                alert -> unmatched.put(policy.groupKey(alert.finding().labels()), alert));
         // An anomaly can match both with the redacted labels of its alert and with the original ones.
         Map<String, AlertMatch> matchesByGroup = new LinkedHashMap<>();
         matches.forEach(match -> matchesByGroup.putIfAbsent(policy.groupKey(match.labels()), match));

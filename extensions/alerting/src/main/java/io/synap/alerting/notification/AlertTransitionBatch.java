@@ -31,7 +31,8 @@ public record AlertTransitionBatch(
                 alerts.stream()
                         .filter(alert -> alert.status().equals(AlertStateTracker.FIRING))
                         // To a receiver, redacted labels would be another alert.
-                        .filter(alert -> !AlertRedaction.isRedacted(alert.finding().labels()))
+                        .filter(alert ->
+                                !AlertRedaction.isRedacted(alert.finding().labels()))
                         .map(alert -> alert.toTransition(AlertStateTracker.FIRING))
                         .toList(),
                 0);

@@ -175,8 +175,7 @@ public final class AlertService implements ExtensionService {
         boolean isOwnLabelOfRule = store.metadata()
                 .find(AlertRule.KIND, file.project(), ruleId)
                 .filter(rule -> switch (rule.trigger().type()) {
-                    case REQUESTS, PERFORMANCE ->
-                        rule.sinceMs() <= Math.max(rule.createdMs(), file.createdMillis());
+                    case REQUESTS, PERFORMANCE -> rule.sinceMs() <= Math.max(rule.createdMs(), file.createdMillis());
                     case ANOMALY -> label.equals("kind");
                     case PATTERN, RATE, ABSENCE, QUERY -> false;
                 })

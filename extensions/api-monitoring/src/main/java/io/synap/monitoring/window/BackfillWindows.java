@@ -108,7 +108,8 @@ final class BackfillWindows {
             Map<RollupInterval, RollupWindow> changed = new LinkedHashMap<>();
             int count = aggregate(loaded.index(), remaining, changed);
             store.metadata().addToProject(project, room::create);
-            Index index = new Index(remaining.get(count - 1).position(), loaded.index().levels());
+            Index index = new Index(
+                    remaining.get(count - 1).position(), loaded.index().levels());
             var _ = commit(new Loaded(index, loaded.streamId()), changed, settings);
         }
     }
@@ -190,7 +191,8 @@ final class BackfillWindows {
             Index index, RollupResolution resolution, RollupSettings.WindowRetention limits, List<Long> obsolete) {
         TreeMap<Long, Entry> windows = index.level(resolution).windows();
         long retainedFrom = index.level(resolution).retainedFromMs();
-        long expiredUntil = Math.max(retainedFrom, store.nowMillis() - limits.age().toMillis());
+        long expiredUntil =
+                Math.max(retainedFrom, store.nowMillis() - limits.age().toMillis());
         long bytes = windows.values().stream().mapToLong(Entry::bytes).sum();
         while (!windows.isEmpty()
                 && (windows.firstKey() + resolution.millis <= expiredUntil

@@ -249,6 +249,7 @@ public final class RequestRollupWorker {
         long removed = Stream.of(RollupResolution.values())
                 .mapToLong(resolution -> rollupStore.applyRetention(resolution, settings))
                 .sum();
-        return new Processed(1, records, sealed, removed + rollupStore.backfills().applyRetention(settings));
+        return new Processed(
+                1, records, sealed, removed + rollupStore.backfills().applyRetention(settings));
     }
 }

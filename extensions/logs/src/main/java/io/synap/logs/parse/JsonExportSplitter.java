@@ -199,7 +199,8 @@ final class JsonExportSplitter extends ExportSplitter {
         }
         int arrayName = Math.max(from, json.lastIndexOf('"', json.length() - "\":[".length() - 1));
         int to = arrayName > from && json.charAt(arrayName - 1) == ',' ? arrayName - 1 : arrayName;
-        return start + (json.endsWith("\":[") ? json.substring(from, to) : json.substring(from))
+        return start
+                + (json.endsWith("\":[") ? json.substring(from, to) : json.substring(from))
                 + "}".repeat(depth - 1);
     }
 

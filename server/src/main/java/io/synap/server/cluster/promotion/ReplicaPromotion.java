@@ -226,7 +226,8 @@ public final class ReplicaPromotion {
                     .config()
                     .memoryLimitBytes();
             if (config.forbidsAccountsInCluster()
-                    && (hasAccounts.getAsBoolean() || config.auth().oidc().issuer().isPresent())) {
+                    && (hasAccounts.getAsBoolean()
+                            || config.auth().oidc().issuer().isPresent())) {
                 throw new IOException(ClusterConfig.ACCOUNTS_NEED_TLS);
             }
             raft.ensurePortFree(host, member.port());

@@ -18,7 +18,6 @@ import org.slf4j.LoggerFactory;
 public final class ShardGroupScope {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupScope.class);
 
-
     private ShardGroupScope() {}
 
     /** Names the group of a backup or of a stopped server's directory; empty if its cluster has no other group. */

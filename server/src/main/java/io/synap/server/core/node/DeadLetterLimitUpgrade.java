@@ -193,16 +193,16 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
         return Optional.ofNullable(shard.queues().find(key.address(), key.length()))
                 .filter(DeadLetterLimitUpgrade::hasFormerDefault)
                 .map(_ -> new QueueOperation.Configure(
-                        Bytes.of(key),
-                        QueueOperation.ConfigureMode.UPDATE,
-                        Map.of(QueueSetting.DEAD_LETTERS_MAX, (long) UNLIMITED)));
+                        Bytes.of(key), QueueOperation.ConfigureMode.UPDATE, Map.of(QueueSetting.DEAD_LETTERS_MAX, (long)
+                                UNLIMITED)));
     }
 
     private Optional<Operation> liftGroup(Shard shard, Group group) {
         shard.selectDatabase(group.database());
         NativeRange room = name.set(group.room());
         Bytes roomName = Bytes.of(room);
-        Optional<RoomConsumerGroups> groups = Optional.ofNullable(shard.streams().find(room.address(), room.length()))
+        Optional<RoomConsumerGroups> groups = Optional.ofNullable(
+                        shard.streams().find(room.address(), room.length()))
                 .map(StreamRoom::groups);
         NativeRange key = name.set(group.name());
         return groups.map(all -> all.find(key.address(), key.length()))

@@ -159,14 +159,17 @@ final class MultiKeyOperations {
     /** Deletes the keys of a request, and replies with their number. */
     void deleteAndRespond(CommandCall call) {
         JsonNode keys = validatedKeys(call);
-        runAtomically(keys, /* writes= */ true, () -> {
-            int deleted = 0;
-            for (JsonNode key : keys) {
-                adapter.readKey(key);
-                deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
-            }
-            call.out().beginObject().name("deleted").number(deleted).endObject();
-        });
+        runAtomically(
+                keys,
+                /* writes= */ true,
+                () -> {
+                    int deleted = 0;
+                    for (JsonNode key : keys) {
+                        adapter.readKey(key);
+                        deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
+                    }
+                    call.out().beginObject().name("deleted").number(deleted).endObject();
+                });
     }
 
     /**

@@ -159,7 +159,8 @@ public final class PubSubShardGroupBridge {
                         PubSubRpcs.REPORT,
                         _ -> new PubSubRpcs.ReportRequest(filter, SubscriptionReport.BYTES_MAX / groups.size()),
                         _ -> false)
-                .thenApply(reports -> SubscriptionReport.merge(reports, pubSub.index().patterns()));
+                .thenApply(reports ->
+                        SubscriptionReport.merge(reports, pubSub.index().patterns()));
     }
 
     /** Enqueues a locally published message for all other shard groups. Does not block. */

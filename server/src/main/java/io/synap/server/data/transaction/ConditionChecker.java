@@ -132,11 +132,16 @@ final class ConditionChecker {
 
     private @Nullable FailedCondition checkOffset(Condition.CommittedOffset guard, EffectivePermissions permissions) {
         long address = load(guard.group());
-        ExclusiveGroupState group = accessor.open(address, name.length()).topics().group(address, name.length());
+        ExclusiveGroupState group =
+                accessor.open(address, name.length()).topics().group(address, name.length());
         if (group == null) {
-            throw NotFoundMessages.error(ErrorCode.GROUP_NOT_FOUND, guard.group().toString());
+            throw NotFoundMessages.error(
+                    ErrorCode.GROUP_NOT_FOUND, guard.group().toString());
         }
-        permissions.require(PermissionDomain.STREAM, Permission.READ, name.set(group.sourceName().toArray()));
+        permissions.require(
+                PermissionDomain.STREAM,
+                Permission.READ,
+                name.set(group.sourceName().toArray()));
         if (guard.partition() < 0 || guard.partition() >= group.partitions()) {
             throw NotFoundMessages.error(ErrorCode.PARTITION_NOT_FOUND, Long.toString(guard.partition()));
         }
@@ -246,7 +251,8 @@ final class ConditionChecker {
     }
 
     private static FailedCondition failure(Condition.OnValue condition, Field type, String reason) {
-        String subject = condition.field().map(field -> "field " + quote(field) + " of ").orElse("");
+        String subject =
+                condition.field().map(field -> "field " + quote(field) + " of ").orElse("");
         FailedCondition failed = new FailedCondition(type, subject + "key " + quote(condition.key()) + " " + reason)
                 .with("key", condition.key());
         return condition.field().map(field -> failed.with("field", field)).orElse(failed);

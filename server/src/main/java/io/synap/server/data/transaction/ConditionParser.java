@@ -66,8 +66,9 @@ final class ConditionParser {
         for (String queue : queues.names()) {
             permissions.require(PermissionDomain.QUEUE, Permission.READ, scratch.set(queue));
             Bytes name = Bytes.of(scratch);
-            List<Condition.Leases.Receipt> receipts =
-                    queues.texts(queue, countMax).stream().map(this::parseReceipt).toList();
+            List<Condition.Leases.Receipt> receipts = queues.texts(queue, countMax).stream()
+                    .map(this::parseReceipt)
+                    .toList();
             count += Math.max(1, receipts.size());
             checkCount(count, WATCH_RECEIPTS);
             leases.add(new Condition.Leases(name, receipts));
@@ -140,7 +141,10 @@ final class ConditionParser {
     private Condition.Comparison parseComparison(JsonObjectReader payload) {
         JsonNode value = payload.find(EQUALS);
         boolean hasBound = payload.has(AT_LEAST) || payload.has(AT_MOST);
-        if (Stream.of(payload.has(ABSENT), value != null, hasBound).filter(has -> has).count() != 1) {
+        if (Stream.of(payload.has(ABSENT), value != null, hasBound)
+                        .filter(has -> has)
+                        .count()
+                != 1) {
             throw JsonObjectReader.invalid(
                     "a condition on a key has either 'absent', or 'equals', or 'at_least' and 'at_most'");
         }

@@ -1,9 +1,9 @@
 package io.synap.server.data.transaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.extension.text.TextTruncation;
 import io.synap.server.core.dispatch.LeaderRequiredException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.ShardNotServedException;

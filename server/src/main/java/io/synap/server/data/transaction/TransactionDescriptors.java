@@ -46,8 +46,8 @@ public final class TransactionDescriptors {
     static final Field WATCH_RECEIPTS =
             map("watch_receipts", arrayOf(STRING), "For each of these queues, the receipts that must be valid.");
     static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
-    static final Field PROTOBUF_RESULTS =
-            flag("protobuf_results", "Each command's result is its protobuf encoding, as base64. For client libraries.");
+    static final Field PROTOBUF_RESULTS = flag(
+            "protobuf_results", "Each command's result is its protobuf encoding, as base64. For client libraries.");
 
     // The fields of a step transaction.require.
     static final Field KEY = string("key", "The key.");
@@ -67,7 +67,14 @@ public final class TransactionDescriptors {
             "FailedCondition",
             string("type", "The argument that states the condition.")
                     .oneOf(Stream.of(
-                                    WATCH, WATCH_ROOMS, WATCH_RECEIPTS, ABSENT, EQUALS, AT_LEAST, AT_MOST, COMMITTED_OFFSET)
+                                    WATCH,
+                                    WATCH_ROOMS,
+                                    WATCH_RECEIPTS,
+                                    ABSENT,
+                                    EQUALS,
+                                    AT_LEAST,
+                                    AT_MOST,
+                                    COMMITTED_OFFSET)
                             .map(Field::name)
                             .toArray(String[]::new)),
             optional(

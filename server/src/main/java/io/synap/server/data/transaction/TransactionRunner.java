@@ -131,7 +131,8 @@ final class TransactionRunner {
                     byte[] topic = step.names().getFirst();
                     long partition = step.payload().integer(TransactionDescriptors.PARTITION_ID, -1);
                     boolean isExplicit = partition >= 0 && partition < TopicPartitioner.PARTITIONS_MAX;
-                    return 1L << HashSlots.shardOf(isExplicit ? TopicPartitioner.roomOf(topic, (int) partition) : topic);
+                    return 1L
+                            << HashSlots.shardOf(isExplicit ? TopicPartitioner.roomOf(topic, (int) partition) : topic);
                 })
                 .findFirst()
                 .orElse(0);
@@ -179,7 +180,8 @@ final class TransactionRunner {
         TransactionAdmission admission = new TransactionAdmission();
         transaction
                 .commands()
-                .forEach(step -> admission.add(step.effective(), step.bytes(), step.names().size()));
+                .forEach(step -> admission.add(
+                        step.effective(), step.bytes(), step.names().size()));
         admission.check(accessor);
         admission.prepare(accessor);
     }
@@ -223,7 +225,8 @@ final class TransactionRunner {
             throwIfRollsBack(transaction, step, e);
             if (e.code() == ErrorCode.NO_PERMISSION) {
                 call.identity()
-                        .auditRefusal(step.name(), executor.currentReply().authState().host(), e);
+                        .auditRefusal(
+                                step.name(), executor.currentReply().authState().host(), e);
             }
             out.truncate(resultStart);
             out.beginObject().name("error").text(String.valueOf(e.getMessage()));
@@ -248,8 +251,8 @@ final class TransactionRunner {
             CommandCall call, Transaction transaction, PlannedStep.Command step, ResultEncoder out, int sizeMax) {
         ResourceAccessFilter accessFilter =
                 ResourceAccessFilter.of(step.command().spec(), call.identity().permissions());
-        TransactionStepCall stepCall =
-                new TransactionStepCall(executor, call, transaction.onError(), accessFilter, step.payload(), out, sizeMax);
+        TransactionStepCall stepCall = new TransactionStepCall(
+                executor, call, transaction.onError(), accessFilter, step.payload(), out, sizeMax);
         step.command().handler().handle(stepCall);
         // Fail if the result that was just written exceeds the limit.
         stepCall.ensureCapacity(0);

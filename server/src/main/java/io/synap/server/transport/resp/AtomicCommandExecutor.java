@@ -76,7 +76,8 @@ public final class AtomicCommandExecutor {
     void execute(RespCaller caller, RespArguments arguments) {
         reply.enterNested();
         try {
-            executeOrReplyWithError(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
+            executeOrReplyWithError(
+                    caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
         } finally {
             reply.leaveNested();
         }
@@ -152,7 +153,8 @@ public final class AtomicCommandExecutor {
             }
         } catch (SynapException e) {
             reply.rewind();
-            // EXEC is rolled back before it is retried. A script may retry only this command, if it has written nothing.
+            // EXEC is rolled back before it is retried. A script may retry only this command, if it has written
+            // nothing.
             if (e instanceof ShardBusyException
                     && (!isCapturing || access.transaction().operationCount() == operationsBefore)) {
                 throw e;

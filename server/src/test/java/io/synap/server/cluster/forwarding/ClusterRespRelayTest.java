@@ -361,14 +361,7 @@ class ClusterRespRelayTest {
                 "BGSAVE")) {
             assertThat(call(client, "MULTI", command, "EXEC")).contains("outside the transaction", "EXECABORT");
         }
-        assertThat(call(
-                        client,
-                        "MULTI",
-                        "INFO server",
-                        "CONFIG GET port",
-                        "CLIENT LIST",
-                        "CONFIG SET hz 10",
-                        "EXEC"))
+        assertThat(call(client, "MULTI", "INFO server", "CONFIG GET port", "CLIENT LIST", "CONFIG SET hz 10", "EXEC"))
                 .contains("tcp_port:" + members.get(leader).respPort())
                 .endsWith(", OK]");
         assertThat(call(client, "MULTI", "TIME", "CLIENT ID", "EXEC"))

@@ -68,8 +68,7 @@ final class LimitRollbackTest {
 
     /** LONG stands for 70 KB, WIDE for 2 KB, and a command with # is repeated with eight numbers. */
     private static List<String> expand(String commands) {
-        String all = "LPOP jobs;"
-                + commands.replace("WIDE", "n".repeat(2000)).replace("LONG", "x".repeat(70_000));
+        String all = "LPOP jobs;" + commands.replace("WIDE", "n".repeat(2000)).replace("LONG", "x".repeat(70_000));
         return Stream.of(all.split(";", -1))
                 .flatMap(
                         each -> IntStream.range(0, each.contains("#") ? 8 : 1).mapToObj(n -> each.replace("#", "" + n)))
@@ -240,7 +239,8 @@ final class LimitRollbackTest {
     void rolledBackAppendsAreNotCounted() throws IOException {
         assertThat(exec("XADD uncounted * f v;QPUBLISH q job#")).contains("EXECABORT");
         assertThat(script("XADD uncounted * f v;QPUBLISH q job#")).contains("QUEUEFULL");
-        assertThat(exec("XADD counted * f v;XADD other * f v;XADD counted * f v")).doesNotContain("ErrorReply");
+        assertThat(exec("XADD counted * f v;XADD other * f v;XADD counted * f v"))
+                .doesNotContain("ErrorReply");
 
         assertThat(server.get("/metrics").text().lines().filter(line -> line.startsWith("synap_stream_events_total")))
                 .noneMatch(line -> line.contains("\"uncounted\""))

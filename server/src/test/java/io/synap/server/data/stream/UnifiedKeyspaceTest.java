@@ -417,8 +417,7 @@ class UnifiedKeyspaceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"XTRIM full MAXLEN 0", "DEL full", "XADD full MAXLEN 1 * f v"})
-    void transactionCannotDeleteEventsThatItsXreadgroupSkippedBecauseOfPendingLimit(String removal)
-            throws Exception {
+    void transactionCannotDeleteEventsThatItsXreadgroupSkippedBecauseOfPendingLimit(String removal) throws Exception {
         createFreeAndFullRooms();
         for (String command :
                 List.of("MULTI", "XREADGROUP GROUP g c STREAMS free full > >", "XACK full g 1-1", removal, "EXEC")) {

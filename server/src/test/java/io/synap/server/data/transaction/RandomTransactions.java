@@ -73,8 +73,8 @@ final class RandomTransactions {
     }
 
     private static void add(List<Step> steps, String tag, List<Step> added) {
-        added.forEach(step ->
-                steps.add(new Step(step.line().replace("@", tag), step.failingLine().replace("@", tag))));
+        added.forEach(step -> steps.add(
+                new Step(step.line().replace("@", tag), step.failingLine().replace("@", tag))));
     }
 
     /** Runs the transaction with a failure in one step, and checks that the reply names that step. */
@@ -105,10 +105,13 @@ final class RandomTransactions {
                 new Step(
                         "kv.set {" + string + ",'value':" + value() + ",'ttl':3600}",
                         "kv.set {'key':'@members','value':1,'get':true}"),
-                new Step("kv.append {" + string + ",'value':" + value() + "}", "kv.append {'key':'@members','value':1}"),
+                new Step(
+                        "kv.append {" + string + ",'value':" + value() + "}", "kv.append {'key':'@members','value':1}"),
                 new Step("kv.incr {'key':'@counter'}", "kv.incr {'key':'@text'}"),
                 new Step("kv.del {'key':'@s" + random.nextInt(3) + "'}", "kv.getdel {'key':'@members'}"),
-                new Step("kv.mset {'pairs':{'@m1':" + value() + ",'@m2':2}}", "key.rename {'source':'@no','destination':'@m1'}"),
+                new Step(
+                        "kv.mset {'pairs':{'@m1':" + value() + ",'@m2':2}}",
+                        "key.rename {'source':'@no','destination':'@m1'}"),
                 new Step(
                         "redis.call {'args':['SETBIT','@bits'," + random.nextInt(200_000) + ",1]}",
                         "redis.call {'args':['SETBIT','@members',1,1]}"),
@@ -122,8 +125,12 @@ final class RandomTransactions {
                 new Step(
                         "hash.set {'key':'@hash','field':'f" + random.nextInt(5) + "','value':" + value() + "}",
                         "hash.set {'key':'@text','field':'f','value':1}"),
-                new Step("hash.del {'key':'@hash','field':'f" + random.nextInt(5) + "'}", "hash.del {'key':'@text','field':'f'}"),
-                new Step("list.rpush {'key':'@list','values':" + members() + "}", "list.rpush {'key':'@text','values':[1]}"),
+                new Step(
+                        "hash.del {'key':'@hash','field':'f" + random.nextInt(5) + "'}",
+                        "hash.del {'key':'@text','field':'f'}"),
+                new Step(
+                        "list.rpush {'key':'@list','values':" + members() + "}",
+                        "list.rpush {'key':'@text','values':[1]}"),
                 new Step("list.lpop {'key':'@list','count':50}", "list.lpop {'key':'@text'}"),
                 new Step("set.add {'key':'@set','members':" + members() + "}", "set.add {'key':'@text','members':[1]}"),
                 new Step(
@@ -136,8 +143,9 @@ final class RandomTransactions {
             callAll(tag, "queue.publish {'queue':'@work','payload':" + value() + "}");
         }
         callAll(tag, "queue.publish {'queue':'@scratch','payload':1}", "queue.create {'queue':'@old" + round + "'}");
-        List<String> receipts = receiptsOf(
-                client.call("queue.receive {'queue':'" + tag + "work','max':" + DELIVERIES + "}").path("messages"));
+        List<String> receipts =
+                receiptsOf(client.call("queue.receive {'queue':'" + tag + "work','max':" + DELIVERIES + "}")
+                        .path("messages"));
         return List.of(
                 new Step(
                         "queue.publish {'queue':'@work','payload':" + value() + ",'dedup_id':'d" + round / 2 + "'}",
@@ -166,8 +174,8 @@ final class RandomTransactions {
                 "stream.get_or_create {'room':'@short'}",
                 "stream.mpublish {'room':'@short','events':[{'event':'e','data':1},{'event':'e','data':2}]}",
                 "stream.create {'room':'@gone" + round + "'}");
-        List<String> receipts = receiptsOf(client.call(
-                        "stream.receive {'room':'" + tag + "room','group':'g','consumer':'c','limit':" + DELIVERIES + "}")
+        List<String> receipts = receiptsOf(client.call("stream.receive {'room':'" + tag
+                        + "room','group':'g','consumer':'c','limit':" + DELIVERIES + "}")
                 .path("data"));
         String group = " {'room':'@room','group':'g'";
         return List.of(
@@ -195,7 +203,8 @@ final class RandomTransactions {
                         "topic.publish {'topic':'@topic','data':" + value() + "}",
                         "topic.publish {'topic':'@topic','data':1,'partition_id':3}"),
                 new Step(
-                        "topic.publish {'topic':'@topic','events':[{'key':'k" + round + "','data':1},{'key':'k','data':2}]}",
+                        "topic.publish {'topic':'@topic','events':[{'key':'k" + round
+                                + "','data':1},{'key':'k','data':2}]}",
                         "topic.publish {'topic':'@no','key':'k','data':1}"),
                 new Step(
                         "group.commit {'group_id':'@readers','partition_id':0,'offset':" + offset + "}",
@@ -207,12 +216,16 @@ final class RandomTransactions {
 
     /** The failing variant settles the receipt too, and only its second item is refused. */
     private static Step settle(String start, String receipt) {
-        return new Step(start + ",'receipts':['" + receipt + "']}", start + ",'receipts':['" + receipt + "','999999-1']}");
+        return new Step(
+                start + ",'receipts':['" + receipt + "']}", start + ",'receipts':['" + receipt + "','999999-1']}");
     }
 
     private static List<String> receiptsOf(JsonNode deliveries) {
         assertThat(deliveries).hasSize(DELIVERIES);
-        return deliveries.valueStream().map(each -> each.path("receipt").asText()).toList();
+        return deliveries
+                .valueStream()
+                .map(each -> each.path("receipt").asText())
+                .toList();
     }
 
     private String randomTag() {

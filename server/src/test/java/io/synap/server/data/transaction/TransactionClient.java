@@ -30,7 +30,8 @@ record TransactionClient(TestHttpClient http, int port, String key) {
         String error() {
             return envelope.path("success").asBoolean()
                     ? ""
-                    : envelope.path("code").asText() + " " + envelope.path("error").asText();
+                    : envelope.path("code").asText() + " "
+                            + envelope.path("error").asText();
         }
 
         /** The results of a transaction that must have committed. */
@@ -87,7 +88,8 @@ record TransactionClient(TestHttpClient http, int port, String key) {
         TestRequest request = TestRequest.to(port, "/api/v1/command")
                 .post(("{" + envelopeFields + fieldsOf(line) + "}").replace('\'', '"'));
         try {
-            String body = http.send(key.isEmpty() ? request : request.bearer(key)).body();
+            String body =
+                    http.send(key.isEmpty() ? request : request.bearer(key)).body();
             return new Reply(BoundedJsonParser.read(body.getBytes(UTF_8)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

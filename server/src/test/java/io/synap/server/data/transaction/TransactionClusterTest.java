@@ -64,10 +64,12 @@ final class TransactionClusterTest {
 
             assertThat(follower.run(take, "list.lpop {'key':'" + key + "'}").error())
                     .startsWith("WRONG_TYPE step 1 (list.lpop): ");
-            assertThat(follower.run(take, inStock, "transaction.require {}").results()).hasSize(3);
+            assertThat(follower.run(take, inStock, "transaction.require {}").results())
+                    .hasSize(3);
             assertThat(follower.run(take, inStock).failedCondition())
                     .isEqualTo("{'type':'at_least','key':'" + key + "','step':1}");
-            assertThat(follower.run("transaction.require {'key':'" + key + "','equals':0}").results())
+            assertThat(follower.run("transaction.require {'key':'" + key + "','equals':0}")
+                            .results())
                     .hasSize(1);
         }
     }
@@ -97,7 +99,8 @@ final class TransactionClusterTest {
                 .isEqualTo(follower.runInSession(1, publish).results());
         assertThat(follower.run(publish).results()).hasSize(1);
 
-        assertThat(follower.call("topic.consume {'topic':'{far}only','partition_id':0}").path("events"))
+        assertThat(follower.call("topic.consume {'topic':'{far}only','partition_id':0}")
+                        .path("events"))
                 .hasSize(2);
     }
 
@@ -129,7 +132,8 @@ final class TransactionClusterTest {
     void eventWithoutAKeyGoesToAPartitionInTheGroupOfItsTransaction() {
         var _ = follower.call("topic.create {'topic':'wide','num_partitions':64}");
         for (int session = 10; session < 80; session++) {
-            assertThat(follower.runInSession(session, "kv.incr {'key':'{a}n'}", "topic.publish {'topic':'wide','data':1}")
+            assertThat(follower.runInSession(
+                                    session, "kv.incr {'key':'{a}n'}", "topic.publish {'topic':'wide','data':1}")
                             .results())
                     .hasSize(2);
         }

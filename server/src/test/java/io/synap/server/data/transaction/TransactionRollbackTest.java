@@ -63,8 +63,8 @@ final class TransactionRollbackTest {
     void failedTransactionChangesAndLogsNothingAndAReplicaAndARestartAgree(@TempDir Path folder) throws IOException {
         List<ShardState> last;
         try (var server = TestServer.restarting(folder.resolve("primary"), NO_LOGS);
-                var replica =
-                        TestServer.restarting(folder.resolve("replica"), NO_LOGS, "replication.follow=" + server.address())) {
+                var replica = TestServer.restarting(
+                        folder.resolve("replica"), NO_LOGS, "replication.follow=" + server.address())) {
             replica.awaitCopyOf(server);
             var transactions = new RandomTransactions(clientOf(server), TAGS, random);
             for (int round = 0; round < ROUNDS; round++) {
@@ -73,7 +73,9 @@ final class TransactionRollbackTest {
                 long logEnd = server.log().appended();
                 for (int index = 0; index < steps.size(); index++) {
                     transactions.failAt(steps, index);
-                    assertThat(stateOf(server)).as("after step %d of %s", index, steps).isEqualTo(before);
+                    assertThat(stateOf(server))
+                            .as("after step %d of %s", index, steps)
+                            .isEqualTo(before);
                     assertThat(server.log().appended()).isEqualTo(logEnd);
                 }
                 transactions.commit(steps);
@@ -125,7 +127,8 @@ final class TransactionRollbackTest {
             TransactionClient client = clientOf(server);
             var transactions = new RandomTransactions(client, List.of("{a}"), random);
             List<Step> steps = transactions.next();
-            assertThat(room.ask("stream.subscribe", "{'room':'{a}room','from':'last'}").toString())
+            assertThat(room.ask("stream.subscribe", "{'room':'{a}room','from':'last'}")
+                            .toString())
                     .contains("\"success\":true");
             assertThat(channels.call("PSUBSCRIBE", "*")).asString().contains("psubscribe");
             var _ = receiveUntilMarkers(client, channels, room);
@@ -141,7 +144,8 @@ final class TransactionRollbackTest {
     }
 
     /** Sends a marker on each path, and returns the messages that precede the markers. */
-    private static List<String> receiveUntilMarkers(TransactionClient client, RespClient channels, JsonWebSocketClient room)
+    private static List<String> receiveUntilMarkers(
+            TransactionClient client, RespClient channels, JsonWebSocketClient room)
             throws IOException, InterruptedException {
         var _ = client.call("stream.publish {'room':'{a}room','event':'marker','data':1}");
         var _ = client.call("kv.set {'key':'{a}marker','value':1}");
@@ -157,7 +161,9 @@ final class TransactionRollbackTest {
         }
         // The room's marker has caused this notification.
         messages.remove("[pmessage, *, __keyevent@0__:xadd, {a}room]");
-        for (String event = room.next().toString(); !event.contains("marker"); event = room.next().toString()) {
+        for (String event = room.next().toString();
+                !event.contains("marker");
+                event = room.next().toString()) {
             messages.add(event);
         }
         return messages;

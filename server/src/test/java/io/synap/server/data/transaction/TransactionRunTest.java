@@ -84,68 +84,69 @@ final class TransactionRunTest {
     /** The outcome is "holds", the type of the failed condition, or an error code. */
     @ParameterizedTest
     @CsvSource(delimiterString = "->", quoteCharacter = '"', textBlock = """
-            {}                                                            -> holds
-            {'key':'none','absent':true}                                  -> holds
-            {'key':'five','absent':true}                                  -> absent
-            {'key':'seat','absent':true}                                  -> absent
-            {'key':'lobby','absent':true}                                 -> holds
-            {'key':'five','absent':false}                                 -> holds
-            {'key':'none','absent':false}                                 -> absent
-            {'key':'five','equals':5}                                     -> holds
-            {'key':'five','equals':'5'}                                   -> holds
-            {'key':'five','equals':5.0}                                   -> holds
-            {'key':'five','equals':'5.0'}                                 -> equals
-            {'key':'word','equals':'hell'}                                -> equals
-            {'key':'word','equals':5}                                     -> equals
-            {'key':'none','equals':null}                                  -> equals
-            {'key':'none','equals':''}                                    -> equals
-            {'key':'json','equals':{'a':null,'b':[1]}}                    -> holds
-            {'key':'json','equals':{'a':null,'b':[2]}}                    -> equals
-            {'key':'bytes','equals':{'encoding':'base64','value_base64':'/wA='}} -> holds
-            {'key':'five','at_least':5,'at_most':5}                       -> holds
-            {'key':'five','at_least':5.01}                                -> at_least
-            {'key':'five','at_least':0,'at_most':4}                       -> at_most
-            {'key':'big','at_most':'9007199254740992'}                    -> at_most
-            {'key':'none','at_most':0}                                    -> holds
-            {'key':'none','at_least':1}                                   -> at_least
-            {'key':'seat','field':'price','at_least':2.5}                 -> holds
-            {'key':'seat','field':'price','at_most':2}                    -> at_most
-            {'key':'seat','field':'price','equals':2.5}                   -> holds
-            {'key':'seat','field':'price','absent':true}                  -> absent
-            {'key':'seat','field':'owner','absent':true}                  -> holds
-            {'key':'none','field':'owner','absent':true}                  -> holds
-            {'group_id':'new','partition_id':0,'committed_offset':null}   -> holds
-            {'group_id':'new','partition_id':0,'committed_offset':0}      -> committed_offset
-            {'group_id':'done','partition_id':0,'committed_offset':1}     -> holds
-            {'group_id':'done','partition_id':0,'committed_offset':null}  -> committed_offset
-            {'group_id':'done','partition_id':1,'committed_offset':1}     -> PARTITION_NOT_FOUND
-            {'group_id':'none','partition_id':0,'committed_offset':null}  -> GROUP_NOT_FOUND
-            {'key':'word','at_least':0}                                   -> NOT_FLOAT
-            {'key':'seat','equals':1}                                     -> WRONG_TYPE
-            {'key':'five','field':'f','absent':true}                      -> WRONG_TYPE
-            {'group_id':'done','partition_id':0}                          -> INVALID_ARGUMENT
-            {'key':'five'}                                                -> INVALID_ARGUMENT
-            {'key':null}                                                  -> INVALID_ARGUMENT
-            {'at_least':1}                                                -> INVALID_ARGUMENT
-            {'key':'five','at_least':null}                                -> INVALID_ARGUMENT
-            null                                                          -> INVALID_ARGUMENT
-            {'key':'five','at_least':null,'at_most':600}                  -> INVALID_ARGUMENT
-            {'key':'five','at_least':1,'at_most':null}                    -> INVALID_ARGUMENT
-            {'key':'none','field':null,'absent':true}                     -> INVALID_ARGUMENT
-            {'key':'five','absent':null,'equals':5}                       -> INVALID_ARGUMENT
-            {'key':'five','at_least':'nan'}                               -> INVALID_ARGUMENT
-            {'key':'five','at_least':'None'}                              -> INVALID_ARGUMENT
-            {'key':'five','at_least':'many'}                              -> INVALID_ARGUMENT
-            {'key':'five','equals':5,'at_least':1}                        -> INVALID_ARGUMENT
-            {'key':'five','at_least':1,'below':9}                         -> INVALID_ARGUMENT
-            """)
+        {}                                                            -> holds
+        {'key':'none','absent':true}                                  -> holds
+        {'key':'five','absent':true}                                  -> absent
+        {'key':'seat','absent':true}                                  -> absent
+        {'key':'lobby','absent':true}                                 -> holds
+        {'key':'five','absent':false}                                 -> holds
+        {'key':'none','absent':false}                                 -> absent
+        {'key':'five','equals':5}                                     -> holds
+        {'key':'five','equals':'5'}                                   -> holds
+        {'key':'five','equals':5.0}                                   -> holds
+        {'key':'five','equals':'5.0'}                                 -> equals
+        {'key':'word','equals':'hell'}                                -> equals
+        {'key':'word','equals':5}                                     -> equals
+        {'key':'none','equals':null}                                  -> equals
+        {'key':'none','equals':''}                                    -> equals
+        {'key':'json','equals':{'a':null,'b':[1]}}                    -> holds
+        {'key':'json','equals':{'a':null,'b':[2]}}                    -> equals
+        {'key':'bytes','equals':{'encoding':'base64','value_base64':'/wA='}} -> holds
+        {'key':'five','at_least':5,'at_most':5}                       -> holds
+        {'key':'five','at_least':5.01}                                -> at_least
+        {'key':'five','at_least':0,'at_most':4}                       -> at_most
+        {'key':'big','at_most':'9007199254740992'}                    -> at_most
+        {'key':'none','at_most':0}                                    -> holds
+        {'key':'none','at_least':1}                                   -> at_least
+        {'key':'seat','field':'price','at_least':2.5}                 -> holds
+        {'key':'seat','field':'price','at_most':2}                    -> at_most
+        {'key':'seat','field':'price','equals':2.5}                   -> holds
+        {'key':'seat','field':'price','absent':true}                  -> absent
+        {'key':'seat','field':'owner','absent':true}                  -> holds
+        {'key':'none','field':'owner','absent':true}                  -> holds
+        {'group_id':'new','partition_id':0,'committed_offset':null}   -> holds
+        {'group_id':'new','partition_id':0,'committed_offset':0}      -> committed_offset
+        {'group_id':'done','partition_id':0,'committed_offset':1}     -> holds
+        {'group_id':'done','partition_id':0,'committed_offset':null}  -> committed_offset
+        {'group_id':'done','partition_id':1,'committed_offset':1}     -> PARTITION_NOT_FOUND
+        {'group_id':'none','partition_id':0,'committed_offset':null}  -> GROUP_NOT_FOUND
+        {'key':'word','at_least':0}                                   -> NOT_FLOAT
+        {'key':'seat','equals':1}                                     -> WRONG_TYPE
+        {'key':'five','field':'f','absent':true}                      -> WRONG_TYPE
+        {'group_id':'done','partition_id':0}                          -> INVALID_ARGUMENT
+        {'key':'five'}                                                -> INVALID_ARGUMENT
+        {'key':null}                                                  -> INVALID_ARGUMENT
+        {'at_least':1}                                                -> INVALID_ARGUMENT
+        {'key':'five','at_least':null}                                -> INVALID_ARGUMENT
+        null                                                          -> INVALID_ARGUMENT
+        {'key':'five','at_least':null,'at_most':600}                  -> INVALID_ARGUMENT
+        {'key':'five','at_least':1,'at_most':null}                    -> INVALID_ARGUMENT
+        {'key':'none','field':null,'absent':true}                     -> INVALID_ARGUMENT
+        {'key':'five','absent':null,'equals':5}                       -> INVALID_ARGUMENT
+        {'key':'five','at_least':'nan'}                               -> INVALID_ARGUMENT
+        {'key':'five','at_least':'None'}                              -> INVALID_ARGUMENT
+        {'key':'five','at_least':'many'}                              -> INVALID_ARGUMENT
+        {'key':'five','equals':5,'at_least':1}                        -> INVALID_ARGUMENT
+        {'key':'five','at_least':1,'below':9}                         -> INVALID_ARGUMENT
+        """)
     void conditionDecidesWhetherTheEarlierWriteStays(String condition, String outcome) {
         callAll("kv.del {'key':'written'}");
 
         Reply reply = client.run("kv.set {'key':'written','value':1}", "transaction.require " + condition);
 
         if (reply.error().isEmpty()) {
-            assertThat(reply.payload().at("/failed_condition/type").asText("holds")).isEqualTo(outcome);
+            assertThat(reply.payload().at("/failed_condition/type").asText("holds"))
+                    .isEqualTo(outcome);
         } else {
             assertThat(reply.error()).startsWith(outcome + " step 1 (transaction.require): ");
         }
@@ -174,7 +175,8 @@ final class TransactionRunTest {
                 .isEqualTo("{'type':'watch_receipts','queue':'none'}");
         assertThat(client.run("transaction.require {'group_id':'done','partition_id':0,'committed_offset':0}")
                         .failedCondition())
-                .isEqualTo("{'type':'committed_offset','group_id':'done','partition_id':0,'committed_offset':1,'step':0}");
+                .isEqualTo(
+                        "{'type':'committed_offset','group_id':'done','partition_id':0,'committed_offset':1,'step':0}");
 
         Reply seesEarlierStep = client.run(
                 "hash.set {'key':'seat','field':'owner','value':'ann'}",
@@ -244,7 +246,8 @@ final class TransactionRunTest {
                 PermissionGrant.of("kv:word", List.of("read")),
                 PermissionGrant.of("stream:done", List.of("read")));
 
-        assertThat(writer.run("transaction.require {'key':'word','equals':'hello'}").results())
+        assertThat(writer.run("transaction.require {'key':'word','equals':'hello'}")
+                        .results())
                 .hasSize(1);
         for (String step : List.of(
                 "transaction.require {'key':'five','equals':5}",
@@ -266,7 +269,8 @@ final class TransactionRunTest {
 
         assertThat(worker.run(ack, "kv.set {'key':'work.key','value':1}").error())
                 .startsWith("NO_PERMISSION step 1 ");
-        assertThat(worker.run(ack, "queue.publish {'queue':'work.in','payload':2}").results())
+        assertThat(worker.run(ack, "queue.publish {'queue':'work.in','payload':2}")
+                        .results())
                 .hasSize(2);
         assertThat(granted(PermissionGrant.of("*", List.of("watch"))).run().error())
                 .startsWith("NO_PERMISSION ");
@@ -278,7 +282,9 @@ final class TransactionRunTest {
                 "transaction.multi {'client_id':'c'}",
                 "kv.incr {'key':'word','client_id':'c'}",
                 "kv.set {'key':'kept','value':1,'client_id':'c'}");
-        assertThat(client.call("transaction.exec {'client_id':'c'}").at("/results/0/code").asText())
+        assertThat(client.call("transaction.exec {'client_id':'c'}")
+                        .at("/results/0/code")
+                        .asText())
                 .isEqualTo("NOT_INTEGER");
 
         callAll(
@@ -325,8 +331,9 @@ final class TransactionRunTest {
                         .path("events")
                         .valueStream()
                         .map(event -> event.path("event").asText()))
-                .containsExactlyElementsOf(
-                        IntStream.range(0, events).mapToObj(order -> "for " + order).toList());
+                .containsExactlyElementsOf(IntStream.range(0, events)
+                        .mapToObj(order -> "for " + order)
+                        .toList());
         assertThat(client.call("kv.get {'key':'invoiced'}").asInt()).isEqualTo(events);
     }
 

@@ -165,7 +165,8 @@ class DailyIndexTest {
             for (int i = 0; i < 2; i++) {
                 SearchFixture each = both.get(i);
                 for (int file : List.of(purged, purged + 8)) {
-                    each.server().removeFile(each.path("/files/" + files.get(file).get(i)));
+                    each.server()
+                            .removeFile(each.path("/files/" + files.get(file).get(i)));
                 }
                 each.server()
                         .delete(each.path("/files/" + files.get(20).get(i)))

@@ -158,7 +158,10 @@ class RequestWindowsTest {
         assertThat(counts("1d")).containsExactly("1440");
 
         // As after a crash before the rollup's own commit.
-        traffic.project.rooms.room(LogProjectRooms.metricWindowsRoomName("open", id)).deleteIfExists();
+        traffic.project
+                .rooms
+                .room(LogProjectRooms.metricWindowsRoomName("open", id))
+                .deleteIfExists();
         traffic.process();
 
         assertThat(counts("1d")).containsExactly("1440");

@@ -185,17 +185,22 @@ class ReleaseCompatibilityTest {
             client.ask(server, "PUT " + group + " {\"dead_letters_max\":100000}");
             Eventually.holds(() -> records.get(record) != null);
             // Without the record, the group is as version 1.2 has left it.
-            var _ = records.remove(record, SystemRecordService.ANY_VERSION).toCompletableFuture().join();
+            var _ = records.remove(record, SystemRecordService.ANY_VERSION)
+                    .toCompletableFuture()
+                    .join();
 
             client.ask(server, "PUT " + group + " {\"lease_ms\":7000}");
             // Records are written in order, so this waits for one that the request may have stored.
-            var _ = records.remove("other", SystemRecordService.ANY_VERSION).toCompletableFuture().join();
+            var _ = records.remove("other", SystemRecordService.ANY_VERSION)
+                    .toCompletableFuture()
+                    .join();
             try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node())) {
                 upgrade.liftOnce();
             }
 
             assertThat(deadLettersMax(server, group)).isEqualTo(Integer.MAX_VALUE);
-            assertThat(client.ask(server, "GET " + group).findPath("lease_ms").asInt()).isEqualTo(7000);
+            assertThat(client.ask(server, "GET " + group).findPath("lease_ms").asInt())
+                    .isEqualTo(7000);
         }
     }
 

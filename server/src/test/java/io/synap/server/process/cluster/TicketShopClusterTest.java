@@ -57,7 +57,8 @@ final class TicketShopClusterTest {
     void eachSoldSeatHasExactlyOneJobAndOneEvent(@TempDir Path folder) throws Exception {
         try (ClusterProcesses members = new ClusterProcesses(folder);
                 SynapClient client = connect(members)) {
-            Caller.await(client.queues().create("jobs", QueueSettings.none().maxDepth(QUEUE_DEPTH).maxDeliveries(100)));
+            Caller.await(client.queues()
+                    .create("jobs", QueueSettings.none().maxDepth(QUEUE_DEPTH).maxDeliveries(100)));
             Caller.await(client.rooms().create("sales"));
             client.kv().blocking().set("left", String.valueOf(SEATS));
 
@@ -70,7 +71,11 @@ final class TicketShopClusterTest {
             assertThat(client.kv().blocking().get("left")).contains("0");
             assertThat(Caller.await(client.lists(Codec.text()).range("done", 0, -1)))
                     .containsExactlyInAnyOrderElementsOf(sales);
-            assertThat(Caller.await(client.rooms().read("sales", ReadOptions.from(From.first()).limit(1000))).events())
+            assertThat(Caller.await(client.rooms()
+                                    .read(
+                                            "sales",
+                                            ReadOptions.from(From.first()).limit(1000)))
+                            .events())
                     .map(event -> event.data().orElseThrow())
                     .containsExactlyInAnyOrderElementsOf(sales);
             assertThat(Caller.await(client.queues().length("jobs"))).isZero();

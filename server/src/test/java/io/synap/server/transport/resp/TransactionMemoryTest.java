@@ -154,7 +154,8 @@ final class TransactionMemoryTest {
         client.call("SET", "first", "1");
         leaveFree(0);
 
-        assertThat(eval("return redis.pcall('SET', 'key', 1).err:sub(1, 3)", "")).isEqualTo("$3\r\nOOM\r\n");
+        assertThat(eval("return redis.pcall('SET', 'key', 1).err:sub(1, 3)", ""))
+                .isEqualTo("$3\r\nOOM\r\n");
         assertThat(eval(
                         "redis.call('DEL', 'first') for i = 1, 9 do redis.pcall('SETRANGE', i, ARGV[1], 'x') end",
                         8 * MIB))

@@ -120,9 +120,8 @@ final class TransactionRefusalTest {
         client.call("QPUBLISH", "held", "job");
         client.call("QRECEIVE", "held", "worker");
         ConnectedConsumer worker = new ConnectedConsumer(Bytes.utf8("worker"), 0, 10);
-        UnackedDeliveryTracker.Holder subscription = SERVER.node()
-                .deliveries()
-                .open(Bytes.utf8("held").toArray(), worker, Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder subscription =
+                SERVER.node().deliveries().open(Bytes.utf8("held").toArray(), worker, Runnable::run, () -> {}, _ -> {});
         subscription.add(1, 1);
 
         rollBack("QACK held 1-1");

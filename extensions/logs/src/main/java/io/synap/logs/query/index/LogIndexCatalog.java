@@ -283,7 +283,10 @@ final class LogIndexCatalog implements Closeable {
     /** Deletes the documents of a slice's events before this offset. */
     void trimSlice(String project, Slice slice, long firstOffset) throws IOException {
         getOrOpenWriter(slice.partition()).delete(project, 0, firstOffset);
-        putSlice(project, slice.with(slice.checkpoint().withOffsets(firstOffset, slice.range().next())));
+        putSlice(
+                project,
+                slice.with(slice.checkpoint()
+                        .withOffsets(firstOffset, slice.range().next())));
     }
 
     /** Whether the files may have tokens of a project's deleted or expired records. */
@@ -301,7 +304,8 @@ final class LogIndexCatalog implements Closeable {
         long first = coverageOf(project).room().first();
         return coverageOf(project)
                 .in(partition)
-                .filter(slice -> slice.range().first() < first && first < slice.range().next())
+                .filter(slice ->
+                        slice.range().first() < first && first < slice.range().next())
                 .isPresent();
     }
 
@@ -336,7 +340,10 @@ final class LogIndexCatalog implements Closeable {
         for (String project : remainingProjects) {
             if (isPartlyExpired(partition, project)) {
                 ProjectCoverage coverage = coverageOf(project);
-                trimSlice(project, coverage.in(partition).orElseThrow(), coverage.room().first());
+                trimSlice(
+                        project,
+                        coverage.in(partition).orElseThrow(),
+                        coverage.room().first());
             }
         }
         LogIndexWriter writer = getOrOpenWriter(partition);

@@ -131,7 +131,8 @@ final class LogIndexWriter implements Closeable {
      * refresh and commit remove the former files.
      */
     void expungeAllBut(Set<String> projects) throws IOException {
-        List<BytesRef> keys = projects.stream().map(each -> termOf(each).bytes()).toList();
+        List<BytesRef> keys =
+                projects.stream().map(each -> termOf(each).bytes()).toList();
         writer.deleteDocuments(new BooleanQuery.Builder()
                 .add(MatchAllDocsQuery.INSTANCE, Occur.FILTER)
                 .add(new TermInSetQuery(LuceneDocumentBuilder.KEYS, keys), Occur.MUST_NOT)

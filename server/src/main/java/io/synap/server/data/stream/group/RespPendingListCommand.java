@@ -70,10 +70,7 @@ final class RespPendingListCommand implements ResumableCommand {
             next = from < 0 || (consumerIndex != 0 && consumerFilter == null)
                     ? -1
                     : group.visitPending(
-                            consumerFilter,
-                            from,
-                            ENTRIES_PER_STEP,
-                            entryAddress -> visit(group, entryAddress, now));
+                            consumerFilter, from, ENTRIES_PER_STEP, entryAddress -> visit(group, entryAddress, now));
         } finally {
             reader.close();
         }
