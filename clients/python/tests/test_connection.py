@@ -108,7 +108,7 @@ class CallTest(ClientTest):
             b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n"
         )
         with connection.makefile("rb") as response:
-            self.assertIn(b" 101 ", list(iter(response.readline, b"\r\n"))[0])
+            self.assertIn(b" 101 ", b"".join(iter(response.readline, b"\r\n")))
         return connection
 
     def test_refused_writes_are_retried_in_order_and_before_new_ones(self) -> None:
