@@ -20,6 +20,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     int position;
     boolean isTruncated;
     boolean isRest;
+    boolean isEnvelopeFields;
 
     /** The text that follows a shortened entry; empty if none is pending. */
     String pendingRest = "";
@@ -51,6 +52,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
      */
     public final @Nullable String next() {
         isTruncated = false;
+        isEnvelopeFields = false;
         isRest = hasPendingRest();
         if (!isRest) {
             return readNext();
@@ -65,6 +67,11 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     /** Whether the last result of {@link #next} continues the entry before it. */
     public final boolean isRest() {
         return isRest;
+    }
+
+    /** Whether the last result of {@link #next} has the fields of the object that wraps the entries. */
+    public final boolean isEnvelopeFields() {
+        return isEnvelopeFields;
     }
 
     /** Whether {@link #next} has a result that lies before {@link #offset}, and that a saved state would lose. */

@@ -116,6 +116,7 @@ final class JsonExportSplitter extends ExportSplitter {
                 isRest = entry != null;
             } else if (entryDepth == IN_ENVELOPE) {
                 entry = readEnvelopeFields();
+                isEnvelopeFields = entry != null;
             } else {
                 entry = readToken();
             }

@@ -3,6 +3,7 @@ package io.synap.server.data.feed;
 import static io.synap.server.testkit.ThreeVoterCluster.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TestHttpClient;
@@ -27,6 +28,7 @@ final class ChangeFeedFailoverTest {
                 TestHttpClient http = new TestHttpClient()) {
             cluster.addAddress("n4");
             cluster.start("n4");
+            Eventually.until(() -> cluster.tracker("n4").hasLeaderContact());
             String follower = cluster.followers().getFirst();
             List<Iterator<String>> streams = List.of(
                     cluster.events(follower, "/changes/live?family=kv", KEY),

@@ -47,6 +47,17 @@ record LogFileCursor(
          * @param isTruncated whether the entry breaks off at the end of an export
          */
         void accept(String text, boolean isRest, boolean isTruncated);
+
+        /** Receives the fields of the object that wraps the entries of an export. */
+        default void acceptEnvelopeFields(String text) {
+            accept(text, /* isRest= */ false, /* isTruncated= */ false);
+        }
+    }
+
+    /** A consumer for a polled response, whose envelope describes the response and changes with each poll. */
+    interface EntryConsumer extends LineConsumer {
+        @Override
+        default void acceptEnvelopeFields(String text) {}
     }
 
     /** The offset at which the next chunk must start to include the bytes that {@link #tail} covers. */
@@ -167,7 +178,11 @@ record LogFileCursor(
             if (entry == null) {
                 break;
             }
-            consumer.accept(entry, splitter.isRest(), splitter.isTruncated());
+            if (splitter.isEnvelopeFields()) {
+                consumer.acceptEnvelopeFields(entry);
+            } else {
+                consumer.accept(entry, splitter.isRest(), splitter.isTruncated());
+            }
             chars += entry.length();
         }
         return movedTo(

@@ -194,7 +194,7 @@ final class LogUrlPoller implements LogSourceReader {
         Position stored = previous;
         for (LogFileCursor cursor = start; ; ) {
             LogSourceSink.Batch lines = sink.newBatch();
-            LogFileCursor next = cursor.consumeLines(chunk, chunkOffset, encoding, isFinal, (text, isRest, isCut) -> {
+            LogFileCursor next = consumeEntries(cursor, chunk, chunkOffset, isFinal, (text, isRest, isCut) -> {
                 if (!text.isEmpty() && duplicatesToSkip[0]-- <= 0) {
                     addRecentHash(recent, text);
                     if (linesToAdd[0]-- > 0) {
@@ -227,12 +227,21 @@ final class LogUrlPoller implements LogSourceReader {
         }
     }
 
+    private LogFileCursor consumeEntries(
+            LogFileCursor from,
+            ByteBuffer chunk,
+            long chunkOffset,
+            boolean isFinal,
+            LogFileCursor.EntryConsumer consumer) {
+        return from.consumeLines(chunk, chunkOffset, encoding, isFinal, consumer);
+    }
+
     /**
      * Returns the hashes of an export's first {@link LogFileCursor#LINES_MAX} entries; empty for a line-oriented log.
      */
     private List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
-        LogFileCursor end = LogFileCursor.START.consumeLines(chunk, 0, encoding, isFinal, (text, _, _) -> {
+        LogFileCursor end = consumeEntries(LogFileCursor.START, chunk, 0, isFinal, (text, _, _) -> {
             if (!text.isEmpty()) {
                 hashes.add(text.hashCode());
             }
@@ -260,7 +269,7 @@ final class LogUrlPoller implements LogSourceReader {
         for (LogFileCursor cursor = LogFileCursor.START, previous = null;
                 !recent.isEmpty() && !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.consumeLines(chunk, 0, encoding, isFinal, (text, _, _) -> {
+            cursor = consumeEntries(cursor, chunk, 0, isFinal, (text, _, _) -> {
                 if (!text.isEmpty() && overlap[0] < recent.size()) {
                     scannedLines[0]++;
                     addRecentHash(window, text);
