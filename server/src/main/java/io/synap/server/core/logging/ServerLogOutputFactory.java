@@ -73,7 +73,7 @@ final class ServerLogOutputFactory {
         appender.setContext(context);
         appender.setFile(config.file().toString());
         SizeAndTimeBasedRollingPolicy<ILoggingEvent> rollingPolicy = new SizeAndTimeBasedRollingPolicy<>();
-        rollingPolicy.setContext(context);
+        rollingPolicy.setContext(new LogRotationContext(context));
         rollingPolicy.setParent(appender);
         rollingPolicy.setFileNamePattern(config.file() + ".%d{yyyy-MM-dd}.%i.gz");
         rollingPolicy.setMaxFileSize(new FileSize(config.fileBytesMax()));
