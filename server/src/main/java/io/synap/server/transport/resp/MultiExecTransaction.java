@@ -21,7 +21,6 @@ import io.synap.server.transport.resp.key.RespKeyArguments;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,13 +31,6 @@ import org.jspecify.annotations.Nullable;
  * rolls them all back, see {@link ShardTransaction#noteError}.
  */
 public final class MultiExecTransaction {
-    /** Commands that a transaction refuses, because they wait for other threads that would need its locked shards. */
-    private static final Set<String> FORBIDDEN_COMMANDS = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
-
-    /** Commands that can access keys that are not among their arguments. */
-    private static final Set<String> COMMANDS_WITH_UNDECLARED_KEYS =
-            Set.of("EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "SORT", "SORT_RO");
-
     /** The queued commands count twice in the size limit, because EXEC copies their writes to the log record. */
     private static final int QUEUED_BYTES_FACTOR = 2;
 
@@ -126,7 +118,7 @@ public final class MultiExecTransaction {
             // Throws for an unknown subcommand or a wrong number of arguments.
             var _ = subcommands.find(call);
         }
-        if (FORBIDDEN_COMMANDS.contains(spec.redisName()) || command.isAclUserCommand(arguments)) {
+        if (command.transactionRole() == TransactionRole.FORBIDDEN || command.isAclUserCommand(arguments)) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         if (command.setsParameter(arguments, call.loop().shared().handlers()::isReplicatedSetting)) {
@@ -156,7 +148,7 @@ public final class MultiExecTransaction {
         appendToQueue(arguments, Math.toIntExact(size), call.reply().allocator);
         // The fold counts the command's keys.
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
-        boolean hasUndeclaredKeys = COMMANDS_WITH_UNDECLARED_KEYS.contains(spec.redisName());
+        boolean hasUndeclaredKeys = command.transactionRole() == TransactionRole.USES_UNDECLARED_KEYS;
         logBytes += command.writes() || (hasUndeclaredKeys && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
                 : 0;

@@ -28,6 +28,7 @@ public record RespCommandEntry(
         boolean writes,
         boolean isFast,
         int memberIndex,
+        TransactionRole transactionRole,
         RespCommandHandler handler) {
     /** The maximum size of an operation in the log, in addition to its arguments. */
     private static final int OPERATION_OVERHEAD_BYTES = 96;
@@ -53,9 +54,6 @@ public record RespCommandEntry(
     private static final List<String> CLIENT_NODE_SUBCOMMANDS =
             List.of("ID", "INFO", "LIST", "KILL", "UNBLOCK", "PAUSE", "UNPAUSE");
 
-    /** The commands that are executed at once after MULTI. */
-    private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
-
     static RespCommandEntry of(int index, CommandSpec spec, RespCommandHandler handler) {
         String name = spec.redisName().toLowerCase(Locale.ROOT);
         boolean isFast = spec.has(RedisCommandFlag.FAST)
@@ -67,7 +65,8 @@ public record RespCommandEntry(
             case HASH, SET, SORTED_SET -> !isFast ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
             default -> 0;
         };
-        return new RespCommandEntry(index, spec, name, spec.writes(), isFast, memberIndex, handler);
+        return new RespCommandEntry(
+                index, spec, name, spec.writes(), isFast, memberIndex, TransactionRole.of(name), handler);
     }
 
     /** Whether the number of arguments is valid, including the name. */
@@ -191,7 +190,7 @@ public record RespCommandEntry(
 
     /** Returns whether the command is queued instead of executed, because the client has sent MULTI. */
     boolean isQueued(RespClientState client) {
-        return client.transaction() != null && !NOT_QUEUED.contains(lowerName);
+        return client.transaction() != null && transactionRole != TransactionRole.NOT_QUEUED;
     }
 
     /** Whether a second execution changes nothing. */
