@@ -7,10 +7,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the buffered records are sent when a program exits. Each case runs {@link Program} in a JVM. */
+@Tag("ci")
 final class MonitorExitTest {
     @ParameterizedTest
     @ValueSource(strings = {"return", "closeInHook"})

@@ -21,10 +21,12 @@ import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Share links, notification channels and tokens end with the access behind them. JSON is written with single quotes. */
+@Tag("ci")
 final class LentAccessTest {
     private static final String ADMIN = "Bearer the-key-of-the-administrator";
     private static final String PASSWORD = "correct horse";

@@ -9,8 +9,10 @@ import io.synap.server.extension.LogServerFixture;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 final class DisplacedFilePositionsTest {
     @Test
     void positionsAboveTheSizeOfAnEventAreStoredAndShrinkAgain() {

@@ -6,11 +6,13 @@ import io.synap.server.testkit.ShardGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("ci")
 final class AddGroupTest {
     private static final String KEY = "the-key-of-the-administrator-0123456789";
 

@@ -8,12 +8,14 @@ import io.synap.server.testkit.ShardGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a group treats another one that has reported too low a feature level, or none yet. */
 @Timeout(120)
+@Tag("ci")
 final class OutdatedGroupTest {
     private final ShardGroupCluster groups;
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code synap import redis} with append-only directories. */
+@Tag("ci")
 final class AppendOnlyImportTest extends RedisMigrationFixture {
 
     /** The string a with the value 1, which expired in 1970. A checksum of zero is not verified. */
@@ -70,7 +71,6 @@ final class AppendOnlyImportTest extends RedisMigrationFixture {
     }
 
     @ParameterizedTest
-    @Tag("ci")
     @CsvSource({"redis-server, yes", "redis-server, no", "valkey-server, yes", "valkey-server, no", REDIS_8 + ", no"})
     void baseAndLaterWritesGiveTheDataOfRedis(String program, String preamble) throws IOException {
         RedisSampleData redis = startRedis(
@@ -256,7 +256,6 @@ final class AppendOnlyImportTest extends RedisMigrationFixture {
     }
 
     @Test
-    @Tag("ci")
     void directoryIsImportedIntoTwoShardGroups() throws IOException {
         writeDirectory(commands("PERSIST a; MSET {a}1 1 {b}1 1; MULTI; INCR a; SET b 7 PXAT 4000000000123; EXEC"));
         ShardGroupCluster groups = startShardGroups();

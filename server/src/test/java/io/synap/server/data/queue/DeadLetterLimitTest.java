@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Queues and shared groups drop dead letters only if a user has set a limit, or has chosen to drop messages. */
 @Timeout(120)
+@Tag("ci")
 final class DeadLetterLimitTest {
     private static final int BATCH = 1_000;
     private static final int BATCHES = 101;
