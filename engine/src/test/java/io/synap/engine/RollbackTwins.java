@@ -56,9 +56,11 @@ public final class RollbackTwins implements AutoCloseable {
             OperationWriter writer = new OperationWriter();
             long operation = writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other)
                     .end();
-            Step step = ofEncoded(operation, time);
-            Reference.reachabilityFence(writer);
-            return step.inDatabase(database);
+            try {
+                return ofEncoded(operation, time).inDatabase(database);
+            } finally {
+                Reference.reachabilityFence(writer);
+            }
         }
 
         public Step inDatabase(int database) {

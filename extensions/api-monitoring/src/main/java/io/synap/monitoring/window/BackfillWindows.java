@@ -116,7 +116,7 @@ final class BackfillWindows {
 
     /** Adds as many records to their windows as one commit can take, and returns their number. */
     private int aggregate(Index index, List<Request> records, Map<RollupInterval, RollupWindow> changed) {
-        Map<RollupWindow, Map<EndpointKey, RequestAggregate>> added = new IdentityHashMap<>();
+        IdentityHashMap<RollupWindow, Map<EndpointKey, RequestAggregate>> added = new IdentityHashMap<>();
         long bytes = 0;
         int count = 0;
         for (; count < records.size() && bytes < CHANGED_BYTES_MAX && changed.size() < CHANGED_WINDOWS_MAX; count++) {

@@ -44,6 +44,7 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     private static final long RETRY_SECONDS = 1;
     private static final int OPERATION_BYTES_MAX = 4096;
 
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Group(int database, byte[] room, byte[] name) {}
 
     private final DataNode node;

@@ -61,7 +61,7 @@ final class LogIndexWriter implements Closeable {
         // This policy merges only adjacent segments, so documents stay in ingestion order, which is close to time
         // order.
         LogDocMergePolicy policy = new LogDocMergePolicy() {
-            /** Rewrites each segment alone, because the inherited method ignores the limit of the segment size. */
+            // Each segment is rewritten alone, because the inherited method ignores the limit of the segment size.
             @Override
             public MergeSpecification findForcedDeletesMerges(SegmentInfos segments, MergeContext context)
                     throws IOException {
