@@ -200,7 +200,8 @@ final class MixedRollbackTest {
                 new SharedGroupOperation.Extend(room, group, 100, targets),
                 new SharedGroupOperation.Nack(room, group, new SharedGroupOperation.Retry.Never(), consumer, targets),
                 new SharedGroupOperation.Redrive(room, group, all, 0, 1),
-                new SharedGroupOperation.ControlRedrive(room, group, RedriveAction.values()[random.nextInt(2)]),
+                new SharedGroupOperation.ControlRedrive(
+                        room, group, random.nextBoolean() ? RedriveAction.CANCEL : RedriveAction.RESUME),
                 new SharedGroupOperation.Purge(room, group, all, 0, 10),
                 new SharedGroupOperation.Delete(room, group),
                 new StreamOperation.Delete(room));

@@ -35,7 +35,7 @@ final class QueueRollbackTest {
         SplittableRandom random = RandomTestSeed.random();
         Set<Byte> undoneTypes = new HashSet<>();
         for (int round = 0; round < TestEffort.of(6, 24); round++) {
-            undoneTypes.addAll(runTwins(random, new RandomQueueOperations(random, true), round % 3 * 4, 300));
+            undoneTypes.addAll(runTwins(random, new RandomQueueOperations(random, true), round % 3 * 4L, 300));
         }
         for (byte type = OperationType.QUEUE_FIRST; OperationType.isQueueOperation(type); type++) {
             assertThat(undoneTypes).contains(type);
@@ -102,7 +102,8 @@ final class QueueRollbackTest {
             case 0 -> new QueueOperation.Delete(QUEUE);
             case 1 -> create(QUEUE);
             case 2 -> create(Bytes.utf8("{q}other"));
-            case 3, 4 -> new QueueOperation.Purge(QUEUE, PurgeScope.values()[random.nextInt(3)]);
+            case 3, 4 ->
+                new QueueOperation.Purge(QUEUE, List.of(PurgeScope.values()).get(random.nextInt(3)));
             case 5 -> new QueueOperation.BeginRedrive(QUEUE, 0, Bytes.EMPTY, 0, 0, 0, random.nextInt(3));
             case 6 -> new QueueOperation.EndRedrive(QUEUE);
             case 7 -> new QueueOperation.Receive(QUEUE, Bytes.utf8("other"), random.nextInt(1, 600), 0, false);

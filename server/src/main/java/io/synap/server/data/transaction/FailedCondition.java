@@ -36,14 +36,18 @@ final class FailedCondition {
         out.beginObject().name("success").flag(false).name("aborted").flag(true);
         out.name("message").text(message).name("failed_condition").beginObject();
         NativeByteString text = new NativeByteString();
-        fields.forEach((field, value) -> {
-            if (!(value instanceof Bytes name)) {
-                out.name(field).any(value);
-            } else if (name.length() <= NAME_BYTES_MAX) {
-                ValueJsonCodec.writeNamed(out, field, text.set(name.toArray()).address(), name.length());
-            }
-        });
-        Reference.reachabilityFence(text);
+        try {
+            fields.forEach((field, value) -> {
+                if (!(value instanceof Bytes name)) {
+                    out.name(field).any(value);
+                } else if (name.length() <= NAME_BYTES_MAX) {
+                    ValueJsonCodec.writeNamed(
+                            out, field, text.set(name.toArray()).address(), name.length());
+                }
+            });
+        } finally {
+            Reference.reachabilityFence(text);
+        }
         return out.endObject().endObject().toArray();
     }
 }
