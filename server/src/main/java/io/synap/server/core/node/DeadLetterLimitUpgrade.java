@@ -2,6 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Lifts the limit of 100,000 dead letters that version 1.2 stored as its default in each queue and shared group. It
  * runs whenever the node becomes a primary, and logs ordinary configure operations, which members of 1.2 understand.
+ * A stored setting changes only once its dead letters accumulate, so a run lasts while any queue or group has that limit.
  * Thread-safe.
  *
  * <p>The state does not tell a default from a choice. So the first request that asks for exactly this limit stores a
@@ -41,13 +43,15 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     private static final String RECORD = "dead-letter-limit-chosen";
     private static final long FORMER_DEFAULT = 100_000;
     private static final int UNLIMITED = Integer.MAX_VALUE;
-    private static final long RETRY_SECONDS = 1;
+    private static final long LIFTED_FROM_DEAD_LETTERS = 1_000;
+    private static final long SCAN_INTERVAL_SECONDS = 1;
     private static final int OPERATION_BYTES_MAX = 4096;
 
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Group(int database, byte[] room, byte[] name) {}
 
     private final DataNode node;
+    private final long deadLettersMin;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** One waiting run covers all role changes before its start. */
@@ -66,7 +70,13 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     private @Nullable ShardAccessor accessor;
 
     public DeadLetterLimitUpgrade(DataNode node) {
+        this(node, LIFTED_FROM_DEAD_LETTERS);
+    }
+
+    /** @param deadLettersMin the number of dead letters from which the limit of a queue or group is lifted */
+    public DeadLetterLimitUpgrade(DataNode node, long deadLettersMin) {
         this.node = node;
+        this.deadLettersMin = deadLettersMin;
     }
 
     /** Runs now if the node is a primary, and whenever it becomes one. */
@@ -98,42 +108,54 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     /** Makes one run on the caller's thread. It must not overlap another run. */
     public void liftOnce() {
         try {
-            boolean isDone = false;
-            while (!isDone && node.role() == ReplicationRole.PRIMARY) {
-                isDone = tryLiftAll() || closed.await(RETRY_SECONDS, TimeUnit.SECONDS);
+            long shards = ShardTransaction.ALL_SHARDS;
+            while (node.role() == ReplicationRole.PRIMARY && node.records().get(RECORD) == null) {
+                shards = liftShards(shards);
+                if (shards == 0 || closed.await(SCAN_INTERVAL_SECONDS, TimeUnit.SECONDS)) {
+                    return;
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private boolean tryLiftAll() throws InterruptedException {
-        boolean isComplete = true;
+    /** Returns those of the shards that must be scanned again; bit i is shard i. */
+    private long liftShards(long shards) throws InterruptedException {
+        long remaining = shards;
         for (int index = 0; index < HashSlots.SHARDS && closed.getCount() > 0; index++) {
             try {
-                liftShard(index);
+                if ((shards & 1L << index) != 0 && liftShard(index)) {
+                    remaining &= ~(1L << index);
+                }
             } catch (SynapException e) {
                 // The shard is busy or migrating, or the node accepts no writes.
                 LOG.debug("the dead-letter limits of shard {} cannot be lifted yet", index, e);
-                isComplete = false;
             }
         }
-        return isComplete;
+        return remaining;
     }
 
-    private void liftShard(int index) throws InterruptedException {
+    /** Returns whether no queue or group of the shard keeps the former default. */
+    private boolean liftShard(int index) throws InterruptedException {
         List<byte[]> queues = new ArrayList<>();
         List<Group> groups = new ArrayList<>();
+        boolean isComplete = true;
         Shard shard = node.shard(index);
         shard.lockForInspection();
         try {
-            if (shard.isServed()) {
-                shard.queues().queuesAfter(null).forEach(queue -> {
-                    if (hasFormerDefault(queue)) {
-                        queues.add(queue.name());
-                    }
-                });
-                shard.streams().roomIndex().all().forEach(room -> addGroups(room, groups));
+            if (!shard.isServed()) {
+                return true;
+            }
+            for (Queue queue : shard.queues().queuesAfter(null)) {
+                if (hasFormerDefault(queue) && queue.count(QueueMessageState.DEAD) >= deadLettersMin) {
+                    queues.add(queue.name());
+                } else {
+                    isComplete &= !hasFormerDefault(queue);
+                }
+            }
+            for (StreamRoom room : shard.streams().roomIndex().all()) {
+                isComplete &= addGroups(room, groups);
             }
         } finally {
             shard.unlock();
@@ -144,6 +166,7 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
         for (Group group : groups) {
             write(index, group.database(), () -> liftGroup(shard, group));
         }
+        return isComplete;
     }
 
     /** A queue that drops or expires messages has this limit also when it is new. */
@@ -153,15 +176,21 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
                 && queue.setting(QueueSetting.MESSAGE_TTL_MILLIS) == 0;
     }
 
-    private static void addGroups(StreamRoom room, List<Group> found) {
+    /** Adds the groups that are due. Returns whether no other group of the room has the former default. */
+    private boolean addGroups(StreamRoom room, List<Group> due) {
+        boolean isComplete = true;
         RoomConsumerGroups groups = room.groups();
         if (groups != null) {
             for (SharedConsumerGroup group : groups.all()) {
-                if (group.config().deadLettersMax() == FORMER_DEFAULT) {
-                    found.add(new Group(room.database(), room.name(), group.name()));
+                boolean hasFormerDefault = group.config().deadLettersMax() == FORMER_DEFAULT;
+                if (hasFormerDefault && group.deadLetterCount() >= deadLettersMin) {
+                    due.add(new Group(room.database(), room.name(), group.name()));
+                } else {
+                    isComplete &= !hasFormerDefault;
                 }
             }
         }
+        return isComplete;
     }
 
     /** Reads and writes in one transaction, because a client may have changed the settings since the scan. */

@@ -22,6 +22,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -159,16 +160,18 @@ class ReleaseCompatibilityTest {
     }
 
     @Test
-    void formerDefaultLimitOfDeadLettersIsLiftedButAChosenOneStays() throws Exception {
+    void formerDefaultLimitOfDeadLettersIsLiftedOnceTheyAccumulateButAChosenOneStays() throws Exception {
         String queue = "/api/v1/queues/paused";
         String group = "/api/v1/streams/orders/groups/billing";
         try (TestServer server = open(LATEST, "data-closed", LATEST)) {
-            Eventually.holds(() -> deadLettersMax(server, queue) == Integer.MAX_VALUE
-                    && deadLettersMax(server, group) == Integer.MAX_VALUE);
+            String expiring = String.join(",", Collections.nCopies(1_000, "{\"payload\":1,\"ttl_ms\":1}"));
+            client.ask(server, "POST " + queue + "/messages {\"messages\":[" + expiring + "]}");
+            Eventually.holds(() -> deadLettersMax(server, queue) == Integer.MAX_VALUE);
+            assertThat(deadLettersMax(server, group)).isEqualTo(100_000);
             client.ask(server, "PUT " + queue + " {\"dead_letters_max\":100000}");
             Eventually.holds(() -> server.node().records().get("dead-letter-limit-chosen") != null);
 
-            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node())) {
+            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node(), 0)) {
                 upgrade.liftOnce();
             }
             assertThat(deadLettersMax(server, queue)).isEqualTo(100_000);
@@ -181,7 +184,6 @@ class ReleaseCompatibilityTest {
         String record = "dead-letter-limit-chosen";
         try (TestServer server = open(LATEST, "data-closed", LATEST)) {
             SystemRecordService records = server.node().records();
-            Eventually.holds(() -> deadLettersMax(server, group) == Integer.MAX_VALUE);
             client.ask(server, "PUT " + group + " {\"dead_letters_max\":100000}");
             Eventually.holds(() -> records.get(record) != null);
             // Without the record, the group is as version 1.2 has left it.
@@ -194,7 +196,7 @@ class ReleaseCompatibilityTest {
             var _ = records.remove("other", SystemRecordService.ANY_VERSION)
                     .toCompletableFuture()
                     .join();
-            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node())) {
+            try (DeadLetterLimitUpgrade upgrade = new DeadLetterLimitUpgrade(server.node(), 0)) {
                 upgrade.liftOnce();
             }
 
@@ -366,14 +368,8 @@ class ReleaseCompatibilityTest {
             for (int i = 0; i < expected.size(); i++) {
                 compare(expected.get(i), actual.get(i), where + "[" + i + "]", broken);
             }
-        } else if (!expected.equals(actual) && !isLiftedLimit(expected, actual, where)) {
+        } else if (!expected.equals(actual)) {
             broken.add(where + " is " + (actual.isMissingNode() ? "gone" : actual) + ", not " + expected);
         }
-    }
-
-    private static boolean isLiftedLimit(JsonNode expected, JsonNode actual, String where) {
-        return where.endsWith(".dead_letters_max")
-                && expected.asInt() == 100_000
-                && actual.asInt() == Integer.MAX_VALUE;
     }
 }
