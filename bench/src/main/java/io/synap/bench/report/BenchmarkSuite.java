@@ -345,8 +345,8 @@ public enum BenchmarkSuite {
           The peers get the same proxy. It acknowledges segments at once, so it hides slow start and the limits of TCP's
           window. Clients connect without delay. A row fails if a connection between nodes bypasses the proxy. The
           warm-up has no delay. Latency is divided by the round trip, so at 2 ms it mostly shows the CPU and the disk.
-        - **distance-keys**: the writes of *set*, and linearizable reads. Synap's leader reads under its lease, which
-          relies on bounded clock drift; etcd asks a quorum. The throughput is that of the best of 128 to 1,024 writers.
+        - **distance-keys**: the writes of *set*, and linearizable reads. Both ask a quorum for each read, unless
+          Synap has `cluster.confirm: lease`. The throughput is that of the best of 128 to 1,024 writers.
         - **distance-queues**: a queue with three replicas, whose clients connect to its leader. Each broker fsyncs before
           it confirms a publish, which is not the default of NATS. Consumers do not wait for the confirmation of an ack,
           except in the metric that says so. The 64 consumers have 64 publishers. One by one, these cannot exceed 64
