@@ -1,5 +1,6 @@
 package io.synap.server.core.topology;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,6 +15,10 @@ public final class GroupRecognition {
     private final Set<Integer> recognizingGroups = ConcurrentHashMap.newKeySet();
     private final Set<Integer> rejectingGroups = ConcurrentHashMap.newKeySet();
     private volatile String notice = "";
+
+    // Guarded by this.
+    private final Set<Integer> removedGroups = new HashSet<>();
+    private List<Integer> currentGroups = List.of();
 
     public boolean isRecognizedBy(int group) {
         return recognizingGroups.contains(group);
@@ -42,6 +47,10 @@ public final class GroupRecognition {
      * Records that a group knows this one at other addresses. Returns true if the node was not yet known to be a copy.
      */
     public synchronized boolean markRejectedBy(int group, String explanation) {
+        // A poll can end after the removal of its group, and no later poll would clear its result.
+        if (removedGroups.contains(group)) {
+            return false;
+        }
         boolean isFirst = !isCopy();
         notice = explanation;
         rejectingGroups.add(group);
@@ -49,7 +58,10 @@ public final class GroupRecognition {
     }
 
     /** Drops the state of all groups that are not in the list. */
-    void retain(List<Integer> groups) {
+    synchronized void retain(List<Integer> groups) {
+        removedGroups.addAll(currentGroups);
+        groups.forEach(removedGroups::remove);
+        currentGroups = List.copyOf(groups);
         recognizingGroups.retainAll(groups);
         rejectingGroups.retainAll(groups);
     }
