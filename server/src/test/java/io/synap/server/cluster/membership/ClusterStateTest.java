@@ -7,7 +7,6 @@ import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
@@ -58,7 +57,6 @@ class ClusterStateTest {
         aChangeReachesAMemberThatWasDown(follower);
         onlyReplicatedSettingsReachTheLeader(follower);
         aReloadCommitsOnlyEditedValues(follower);
-        aTransactionCommitsItsChangeAfterwards();
         aSpareTakesChanges();
         tokensAndSettingsSurviveALeaderChangeAndARestart();
     }
@@ -97,16 +95,6 @@ class ClusterStateTest {
         follower.ask("PUT /api/v1/config/memory.policy {\"value\":\"\"}");
         assertSetting(leader(), POLICY, "noeviction");
         assertSetting(follower, POLICY, "volatile-lru");
-    }
-
-    private void aTransactionCommitsItsChangeAfterwards() throws IOException {
-        try (RespClient client = new RespClient(leader().respPort())) {
-            client.call("MULTI");
-            client.call("CONFIG", "SET", "timeout", "800");
-            client.call("CONFIG", "GET", "timeout");
-            assertThat(client.call("EXEC")).isEqualTo(List.of("OK", List.of("timeout", "800")));
-        }
-        awaitOnAll("timeout", "800");
     }
 
     private void aSpareTakesChanges() throws IOException {

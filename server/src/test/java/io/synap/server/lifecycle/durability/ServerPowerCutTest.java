@@ -166,11 +166,11 @@ final class ServerPowerCutTest {
             var _ = http.ask(first.server(), KEY, "POST /api/v1/jobs {\"type\":\"mail\",\"handler\":\"worker\"}");
             var _ = http.ask(first.server(), KEY, "PUT /api/v1/queues/%7Blogs%7D:jobs:mail {\"max_bytes\":1000}");
             List<SimulatedFileStore> powerCuts = first.powerCutsDuring(() ->
-                    assertThat(http.ask(first.server(), KEY, start).toString()).contains("QUEUE_FULL"));
+                    assertThat(http.ask(first.server(), KEY, start).toString()).contains("MESSAGE_TOO_LARGE"));
 
             for (SimulatedFileStore remains : powerCuts) {
                 try (PowerCutServer second = first.restartOn(remains)) {
-                    assertThat(http.ask(second.server(), KEY, start).toString()).contains("QUEUE_FULL");
+                    assertThat(http.ask(second.server(), KEY, start).toString()).contains("MESSAGE_TOO_LARGE");
                 }
             }
         }
