@@ -115,12 +115,7 @@ final class ScriptRunner {
         access.openJournal();
         try {
             if (!scripts.allowsUndeclaredKeys()) {
-                if (!readOnly) {
-                    // Deleting a stream also deletes its Kafka-style consumer groups, so lock their shards before the
-                    // script starts.
-                    access.rooms().lockExclusiveGroupShards();
-                }
-                access.transaction().restrictTo(shardMask);
+                restrictToDeclaredShards(access, shardMask, readOnly);
             }
             if (commandExecutor == null) {
                 commandExecutor = new ScriptCommandExecutor(call.loop(), activeInterpreter.control());
@@ -155,6 +150,15 @@ final class ScriptRunner {
                 call.reply(),
                 activeInterpreter.result(),
                 Objects.requireNonNull(commandExecutor).lastError());
+    }
+
+    private static void restrictToDeclaredShards(ShardAccessor access, long shardMask, boolean readOnly) {
+        if (!readOnly) {
+            // Deleting a stream also deletes its Kafka-style consumer groups, so lock their shards before the script
+            // starts.
+            access.rooms().lockExclusiveGroupShards();
+        }
+        access.transaction().restrictTo(shardMask);
     }
 
     /** Aborts the transaction if the script that has just ended was stopped, and returns whether it was. */
