@@ -19,6 +19,9 @@ final class KnownApiNames {
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final Pattern OF_THE_LAUNCHER = Pattern.compile("(aot|bench|build|package|test)\\b");
 
+    /** It is only a step of a transaction, so the server does not list it as a command. */
+    private static final String CONDITION_STEP = "transaction.require";
+
     private final Pattern routes;
     private final Set<String> commands;
     private final Set<String> redisCommands;
@@ -65,7 +68,7 @@ final class KnownApiNames {
                                 routes.asMatchPredicate()),
                         unknown(
                                 found("(?:\\bcommand\"?: ?|\\.command\\()['\"](\\w+\\.\\w+)['\"]", text),
-                                commands::contains),
+                                name -> commands.contains(name) || name.equals(CONDITION_STEP)),
                         unknown(
                                 found("redis-cli -p 6380 (?:--\\S+ )*([A-Za-z][\\w.]*)", shell),
                                 name -> redisCommands.contains(name.toLowerCase(Locale.ROOT))),
