@@ -44,6 +44,8 @@ class ForwardingLinkTest {
     private static final String GRANTS = "'permissions':[{'resource':'kv:*','actions':['read','write']},"
             + "{'resource':'queue:*','actions':['read','write']}]";
 
+    private static final int LOGINS_PER_SOCKET = 25;
+
     private static ThreeVoterCluster cluster;
 
     private String leader;
@@ -219,10 +221,23 @@ class ForwardingLinkTest {
                 cluster.socket(leader, "/ws", key.path("key").asText());
         exhaustQuota(direct, "kv.keys");
         exhaustQuota(direct, "kv.get");
-        // This socket opens last, because the server closes it unless it logs in within seconds.
-        exhaustQuota(cluster.socket(leader, "/ws", null), "connection.auth");
+        exhaustQuotaOfAddress();
 
         assertThat(socket.ask("kv.keys", "{}").toString()).contains("TOO_MANY_REQUESTS");
+    }
+
+    /** The server closes a socket that has not logged in after ten seconds, so each socket sends one pipelined batch. */
+    private void exhaustQuotaOfAddress() throws InterruptedException {
+        boolean isLimited = false;
+        while (!isLimited) {
+            JsonWebSocketClient guest = cluster.socket(leader, "/ws", null);
+            for (int i = 0; i < LOGINS_PER_SOCKET; i++) {
+                guest.send("connection.auth", "{}");
+            }
+            for (int i = 0; i < LOGINS_PER_SOCKET; i++) {
+                isLimited |= guest.next().toString().contains("TOO_MANY_REQUESTS");
+            }
+        }
     }
 
     private static void exhaustQuota(JsonWebSocketClient socket, String command) throws InterruptedException {
