@@ -86,6 +86,10 @@ public final class BlockingQueues<T> {
         return Caller.await(queues.peek(queue, messageId));
     }
 
+    public MessageDetail<T> peekByKey(String queue, String messageKey) {
+        return Caller.await(queues.peekByKey(queue, messageKey));
+    }
+
     public Published publish(String queue, T payload) {
         return Caller.await(queues.publish(queue, payload));
     }

@@ -106,6 +106,19 @@ public final class Delivery<T> implements WorkItem {
         return Optional.ofNullable(received.orderingKey);
     }
 
+    public Optional<String> messageKey() {
+        return Optional.ofNullable(received.messageKey);
+    }
+
+    public Optional<String> fairnessKey() {
+        return Optional.ofNullable(received.fairnessKey);
+    }
+
+    /** Whether the server itself published the message. No client can set this. */
+    public boolean trusted() {
+        return received.trusted;
+    }
+
     public Map<String, String> headers() {
         return received.headers;
     }

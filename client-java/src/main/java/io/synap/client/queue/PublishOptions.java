@@ -1,6 +1,7 @@
 package io.synap.client.queue;
 
 import io.synap.client.wire.Arguments;
+import io.synap.client.wire.OptionalArguments;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -13,32 +14,13 @@ import java.util.Objects;
 public final class PublishOptions {
     private static final int PRIORITY_MAX = 9;
     private static final int DELIVERIES_MAX = 0xffff;
-    private static final int PRIORITY_UNSET = -1;
-    private static final PublishOptions NONE = new PublishOptions(
-            PRIORITY_UNSET, /* delayMillis= */ 0, /* ttlMillis= */ 0, /* maxDeliveries= */ 0, "", "", Map.of());
+    private static final PublishOptions NONE = new PublishOptions(OptionalArguments.NONE, Map.of());
 
-    private final int priority;
-    private final long delayMillis;
-    private final long ttlMillis;
-    private final int maxDeliveries;
-    private final String dedupId;
-    private final String orderingKey;
+    private final OptionalArguments fields;
     private final Map<String, String> headers;
 
-    private PublishOptions(
-            int priority,
-            long delayMillis,
-            long ttlMillis,
-            int maxDeliveries,
-            String dedupId,
-            String orderingKey,
-            Map<String, String> headers) {
-        this.priority = priority;
-        this.delayMillis = delayMillis;
-        this.ttlMillis = ttlMillis;
-        this.maxDeliveries = maxDeliveries;
-        this.dedupId = dedupId;
-        this.orderingKey = orderingKey;
+    private PublishOptions(OptionalArguments fields, Map<String, String> headers) {
+        this.fields = fields;
         this.headers = headers;
     }
 
@@ -50,37 +32,63 @@ public final class PublishOptions {
     /** The priority, from 0 to 9; 9 is delivered first. */
     public PublishOptions priority(int value) {
         ClientQueueArgumentChecks.requireInRange("priority", value, 0, PRIORITY_MAX);
-        return new PublishOptions(value, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, headers);
+        return with(fields.count("priority", value));
     }
 
     /** The message is delivered after this delay at the earliest. */
     public PublishOptions delay(Duration value) {
         long millis = ClientQueueArgumentChecks.notNegative("delay", value);
-        return new PublishOptions(priority, millis, ttlMillis, maxDeliveries, dedupId, orderingKey, headers);
+        return with(millis == 0 ? fields.without("delay_ms") : fields.count("delay_ms", millis));
     }
 
     /** The message becomes a dead letter if it is not received within this time. */
     public PublishOptions ttl(Duration value) {
-        long millis = ClientQueueArgumentChecks.positiveMillis("ttl", value);
-        return new PublishOptions(priority, delayMillis, millis, maxDeliveries, dedupId, orderingKey, headers);
+        return with(fields.count("ttl_ms", ClientQueueArgumentChecks.positiveMillis("ttl", value)));
     }
 
     /** The message becomes a dead letter after this many failed deliveries. */
     public PublishOptions maxDeliveries(int value) {
         ClientQueueArgumentChecks.requireInRange("maxDeliveries", value, 1, DELIVERIES_MAX);
-        return new PublishOptions(priority, delayMillis, ttlMillis, value, dedupId, orderingKey, headers);
+        return with(fields.count("max_deliveries", value));
     }
 
     /** A second message with the same id is ignored within the queue's deduplication window. */
     public PublishOptions dedupId(String value) {
-        ClientQueueArgumentChecks.requireNonEmpty("dedupId", value);
-        return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, value, orderingKey, headers);
+        return with(fields.text("dedup_id", ClientQueueArgumentChecks.requireNonEmpty("dedupId", value)));
     }
 
     /** Messages with the same key are delivered in order, one at a time. */
     public PublishOptions orderingKey(String value) {
-        ClientQueueArgumentChecks.requireNonEmpty("orderingKey", value);
-        return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, value, headers);
+        return with(fields.text("ordering_key", ClientQueueArgumentChecks.requireNonEmpty("orderingKey", value)));
+    }
+
+    /**
+     * The group of the message, such as its tenant; at most 256 bytes. Within a priority, the groups take turns. See
+     * also {@link QueueSettings#fairnessInFlightMax(int)}.
+     */
+    public PublishOptions fairnessKey(String value) {
+        return with(fields.text("fairness_key", ClientQueueArgumentChecks.requireNonEmpty("fairnessKey", value)));
+    }
+
+    /**
+     * A name for the message, of at most 256 bytes. While the queue has a message or a dead letter with this key,
+     * another publish is a duplicate and stores nothing, unless it {@linkplain #replace() replaces}.
+     */
+    public PublishOptions messageKey(String value) {
+        return with(fields.text("message_key", ClientQueueArgumentChecks.requireNonEmpty("messageKey", value)));
+    }
+
+    /**
+     * Replaces the waiting message with the same {@linkplain #messageKey message key}, and restarts the delay
+     * (debouncing). If that message is leased, the new one waits until it has ended.
+     */
+    public PublishOptions replace() {
+        return with(fields.flag("replace", true));
+    }
+
+    /** With {@link #replace()}: the longest total delay, counted from the first of the replaced messages. */
+    public PublishOptions delayMax(Duration value) {
+        return with(fields.count("delay_ms_max", ClientQueueArgumentChecks.positiveMillis("delayMax", value)));
     }
 
     /** Adds a header. */
@@ -88,29 +96,15 @@ public final class PublishOptions {
         Map<String, String> updatedHeaders = new LinkedHashMap<>(headers);
         updatedHeaders.put(
                 ClientQueueArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value"));
-        return new PublishOptions(
-                priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, updatedHeaders);
+        return new PublishOptions(fields, updatedHeaders);
+    }
+
+    private PublishOptions with(OptionalArguments updatedFields) {
+        return new PublishOptions(updatedFields, headers);
     }
 
     Arguments writeTo(Arguments arguments) {
-        if (priority != PRIORITY_UNSET) {
-            arguments.integer("priority", priority);
-        }
-        if (delayMillis > 0) {
-            arguments.integer("delay_ms", delayMillis);
-        }
-        if (ttlMillis > 0) {
-            arguments.integer("ttl_ms", ttlMillis);
-        }
-        if (maxDeliveries > 0) {
-            arguments.integer("max_deliveries", maxDeliveries);
-        }
-        if (!dedupId.isEmpty()) {
-            arguments.text("dedup_id", dedupId);
-        }
-        if (!orderingKey.isEmpty()) {
-            arguments.text("ordering_key", orderingKey);
-        }
+        fields.writeTo(arguments);
         return headers.isEmpty() ? arguments : arguments.textMap("headers", headers);
     }
 }

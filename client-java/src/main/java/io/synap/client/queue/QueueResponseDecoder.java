@@ -27,7 +27,8 @@ final class QueueResponseDecoder {
     static Published published(Value response) {
         return new Published(
                 Long.parseLong(response.get("message_id").text()),
-                response.get("duplicate").flag());
+                response.get("duplicate").flag(),
+                response.get("replaced").isTrue());
     }
 
     private static Settlement settlement(Value response) {

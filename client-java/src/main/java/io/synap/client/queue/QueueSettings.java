@@ -32,6 +32,7 @@ public final class QueueSettings {
     private static final String DEAD_LETTERS_MAX = "dead_letters_max";
     private static final String DEAD_LETTER_RETENTION = "dead_letter_retention_ms";
     private static final String IN_FLIGHT_MAX = "in_flight_max";
+    private static final String FAIRNESS_IN_FLIGHT_MAX = "fairness_in_flight_max";
     private static final String RATE_MAX = "rate_max";
     private static final String RATE_PERIOD = "rate_period_ms";
     private static final String PAUSED = "paused";
@@ -123,6 +124,18 @@ public final class QueueSettings {
 
     public OptionalInt inFlightMax() {
         return intSetting(IN_FLIGHT_MAX);
+    }
+
+    /**
+     * The maximum number of messages in flight for each {@linkplain PublishOptions#fairnessKey fairness key}; 0 for no
+     * limit. It does not apply to messages without a key. Default: 0.
+     */
+    public QueueSettings fairnessInFlightMax(int messages) {
+        return with(FAIRNESS_IN_FLIGHT_MAX, ClientQueueArgumentChecks.notNegative("fairnessInFlightMax", messages));
+    }
+
+    public OptionalInt fairnessInFlightMax() {
+        return intSetting(FAIRNESS_IN_FLIGHT_MAX);
     }
 
     /** The maximum number of deliveries to all consumers in any window of the rate period; 0 for no limit. Default: 0. */

@@ -186,11 +186,19 @@ public final class Queues<T> {
 
     /** Returns a message in any state without receiving it. */
     public CompletionStage<MessageDetail<T>> peek(String queue, long messageId) {
+        return peek(argumentsFor(queue).text("message_id", Long.toString(messageId)));
+    }
+
+    /** Returns the newest message with this {@linkplain PublishOptions#messageKey message key}. */
+    public CompletionStage<MessageDetail<T>> peekByKey(String queue, String messageKey) {
+        ClientQueueArgumentChecks.requireNonEmpty("messageKey", messageKey);
+        return peek(argumentsFor(queue).text("message_key", messageKey));
+    }
+
+    private CompletionStage<MessageDetail<T>> peek(Arguments selection) {
         return caller.call(
                 PEEK,
-                argumentsFor(queue)
-                        .text("message_id", Long.toString(messageId))
-                        .text("type", ReceivedMessage.PAYLOAD_ENCODING),
+                selection.text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 

@@ -26,6 +26,9 @@ final class ReceivedMessage {
     final long expiresMillis;
 
     final @Nullable String orderingKey;
+    final @Nullable String messageKey;
+    final @Nullable String fairnessKey;
+    final boolean trusted;
     final Map<String, String> headers;
 
     private ReceivedMessage(Map<String, Value> members) {
@@ -41,6 +44,9 @@ final class ReceivedMessage {
         leaseDeadlineMillis = member(members, "lease_deadline_ms").integer();
         expiresMillis = member(members, "expires_at_ms").integerIfAny().orElse(0);
         orderingKey = member(members, "ordering_key").textIfAny().orElse(null);
+        messageKey = member(members, "message_key").textIfAny().orElse(null);
+        fairnessKey = member(members, "fairness_key").textIfAny().orElse(null);
+        trusted = member(members, "trusted").isTrue();
         headers = texts(member(members, "headers"));
     }
 

@@ -18,6 +18,8 @@ import java.util.Optional;
  * @param lastError the error of its last failed delivery
  * @param death only for dead letters
  * @param dueAt when its delay ends; empty if it has none
+ * @param trusted whether the server itself published the message; no client can set this
+ * @param waitingReason why it is not delivered now; empty if it is leased or dead
  */
 public record StoredMessage(
         long messageId,
@@ -32,14 +34,53 @@ public record StoredMessage(
         Map<String, String> headers,
         Optional<String> lastError,
         Optional<Death> death,
-        Optional<Instant> dueAt) {
+        Optional<Instant> dueAt,
+        Optional<String> messageKey,
+        Optional<String> fairnessKey,
+        boolean trusted,
+        Optional<WaitingReason> waitingReason) {
+
+    /** A message that is not trusted, and has no message key, fairness key or waiting reason. */
+    public StoredMessage(
+            long messageId,
+            State state,
+            int priority,
+            long payloadBytes,
+            int deliveryCount,
+            long deliveriesTotal,
+            Instant publishedAt,
+            Optional<Instant> expiresAt,
+            Optional<String> orderingKey,
+            Map<String, String> headers,
+            Optional<String> lastError,
+            Optional<Death> death,
+            Optional<Instant> dueAt) {
+        this(
+                messageId,
+                state,
+                priority,
+                payloadBytes,
+                deliveryCount,
+                deliveriesTotal,
+                publishedAt,
+                expiresAt,
+                orderingKey,
+                headers,
+                lastError,
+                death,
+                dueAt,
+                Optional.empty(),
+                Optional.empty(),
+                /* trusted= */ false,
+                Optional.empty());
+    }
 
     /** The state of a message in its queue. */
     public enum State {
         READY,
         /** Its delay has not ended. */
         DELAYED,
-        /** It waits for an earlier message with the same ordering key. */
+        /** It waits for an earlier message with the same ordering key or message key. */
         WAITING,
         LEASED,
         DEAD
@@ -66,7 +107,11 @@ public record StoredMessage(
                 ReceivedMessage.texts(fields.get("headers")),
                 fields.get("error").textIfAny(),
                 fields.get("reason").textIfAny().map(reason -> death(reason, fields)),
-                timeIfAny(fields, "due_ms"));
+                timeIfAny(fields, "due_ms"),
+                fields.get("message_key").textIfAny(),
+                fields.get("fairness_key").textIfAny(),
+                fields.get("trusted").isTrue(),
+                WaitingReason.of(fields));
     }
 
     private static Death death(String reason, Value fields) {

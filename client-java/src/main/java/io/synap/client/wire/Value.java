@@ -96,6 +96,11 @@ public sealed interface Value {
         throw new BadFrameException("not a boolean: " + this);
     }
 
+    /** Reads a boolean that the server omits when it is false. */
+    default boolean isTrue() {
+        return !isNull() && flag();
+    }
+
     /** The value as an integer. */
     default long integer() {
         if (this instanceof Whole whole) {
