@@ -80,6 +80,14 @@ public final class BlockingJobs<P, R> {
         return Caller.await(jobs.getRun(id));
     }
 
+    public JobRun<R> getRunWithPayload(String id) {
+        return Caller.await(jobs.getRunWithPayload(id));
+    }
+
+    public Stream<JobRun<R>> scanRuns(String type, RunScanFilter filter) {
+        return jobs.scanRuns(type, filter).stream();
+    }
+
     public Stream<JobRun<R>> listRuns(JobFilter filter) {
         return jobs.listRuns(filter).stream();
     }

@@ -46,6 +46,25 @@ public final class Job<P> {
         return attempt.delivery().maxDeliveries();
     }
 
+    /** The priority, from 0 to 9. */
+    public int priority() {
+        return attempt.delivery().priority();
+    }
+
+    public Optional<String> orderingKey() {
+        return attempt.delivery().orderingKey();
+    }
+
+    /** The group of the job, such as its tenant. */
+    public Optional<String> fairnessKey() {
+        return attempt.delivery().fairnessKey();
+    }
+
+    /** The receipt of the delivery for which the handler was called. */
+    String receipt() {
+        return attempt.delivery().receipt();
+    }
+
     public Instant createdAt() {
         return JobFields.timeIfAny(message, "created_ms").orElseGet(attempt.delivery()::publishedAt);
     }

@@ -2,7 +2,6 @@ package io.synap.client.job;
 
 import io.synap.client.callback.OwnThreads;
 import io.synap.client.codec.Codec;
-import io.synap.client.error.RejectedException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.LeasedMessage;
@@ -77,6 +76,7 @@ final class JobAttempt {
             handled.cancel(true);
         }
         return handled.thenAccept(onSuccess)
+                .exceptionallyCompose(this::failAfterCancelCheck)
                 .handle((done, failure) -> outcome(failure))
                 .thenCompose(outcome -> outcome);
     }
@@ -84,11 +84,18 @@ final class JobAttempt {
     private CompletionStage<Boolean> outcome(@Nullable Throwable failure) {
         watch.stop();
         if (isCancelled()) {
-            // The worker has forgotten the message, so this sends nothing, and counts as neither success nor failure.
-            return CompletableFuture.failedStage(new PostponeException(Duration.ZERO));
+            return release();
         }
         Throwable reason = failure == null ? postponement : failure;
         return reason == null ? CompletableFuture.completedStage(true) : CompletableFuture.failedStage(reason);
+    }
+
+    /**
+     * Makes the worker release the receipt of a cancelled job, which frees its place in the limits in flight. That counts as
+     * neither success nor failure, and the worker ignores the server's MESSAGE_NOT_FOUND.
+     */
+    private static <T> CompletionStage<T> release() {
+        return CompletableFuture.failedStage(new PostponeException(Duration.ZERO));
     }
 
     private synchronized void attach() {
@@ -106,7 +113,7 @@ final class JobAttempt {
     }
 
     private void cancel() {
-        message.forget();
+        message.stopExtending();
         CompletableFuture<?> handled;
         synchronized (this) {
             if (isCancelled) {
@@ -133,25 +140,21 @@ final class JobAttempt {
     }
 
     CompletionStage<Void> report(Arguments fields) {
-        return sendReport(fields, message.receipt())
-                .thenAccept(status -> {})
-                .exceptionallyCompose(
-                        failure -> checkCancel(failure).thenCompose(done -> CompletableFuture.failedStage(failure)));
+        return sendReport(fields, message.receipt()).exceptionallyCompose(this::failAfterCancelCheck);
     }
 
-    /** A cancel can make the server reject a report before the watch has learnt of it. Never fails. */
-    private CompletionStage<?> checkCancel(Throwable failure) {
-        return Caller.cause(failure) instanceof RejectedException
-                ? watch.check().handle((done, unknown) -> true)
-                : CompletableFuture.completedStage(true);
+    /** A cancel can make the server reject a report or the handler's transaction before the watch has learnt of it. */
+    private CompletionStage<Void> failAfterCancelCheck(Throwable failure) {
+        boolean isGone =
+                Caller.cause(failure) instanceof SynapClientException error && error.is(ErrorCode.MESSAGE_NOT_FOUND);
+        return isGone && !isCancelled()
+                ? watch.check().handle((done, unknown) -> true).thenCompose(done -> CompletableFuture.failedStage(failure))
+                : CompletableFuture.failedStage(failure);
     }
 
-    private CompletionStage<JobStatus> sendReport(Arguments fields, String receipt) {
-        return JobCommands.repeating(
-                        caller,
-                        JobCommands.REPORT,
-                        fields.copy().text("type", type).text("receipt", receipt))
-                .thenApply(reply -> JobStatus.of(JobFields.textOrEmpty(reply, "status")));
+    private CompletionStage<Void> sendReport(Arguments fields, String receipt) {
+        return caller.call(JobCommands.REPORT, fields.copy().text("type", type).text("receipt", receipt))
+                .thenAccept(run -> {});
     }
 
     /**
@@ -177,10 +180,9 @@ final class JobAttempt {
 
     private CompletionStage<?> complete(Arguments completion, String receipt) {
         return sendReport(completion, receipt)
-                .exceptionallyCompose(failure -> checkCancel(failure)
-                        .thenCompose(done -> isCancelled()
-                                ? CompletableFuture.completedStage(JobStatus.CANCELLED)
-                                : CompletableFuture.<JobStatus>failedStage(permanentIfRefused(failure))));
+                .exceptionallyCompose(this::failAfterCancelCheck)
+                .exceptionallyCompose(failure ->
+                        isCancelled() ? release() : CompletableFuture.failedStage(permanentIfRefused(failure)));
     }
 
     private static Throwable permanentIfRefused(Throwable failure) {

@@ -9,16 +9,12 @@ import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Learns with long polls whether a job is cancelled while its handler runs. Thread-safe. */
 final class JobCancelWatch {
     /** Quicker handlers cost no call. */
     private static final Duration START_DELAY = Duration.ofMillis(250);
-
-    /** After so many replies that show an end, the history no longer lags: another worker has ended the job. */
-    private static final int ENDED_REPLIES_MAX = 20;
 
     private static final System.Logger LOG = System.getLogger(JobCancelWatch.class.getName());
 
@@ -28,12 +24,14 @@ final class JobCancelWatch {
     private final String directRunId;
     private final Runnable onCancelled;
     private final Backoff backoff = JobCommands.newBackoff();
-    private final AtomicInteger endedReplies = new AtomicInteger();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile long earlyUntilNanos;
 
-    /** The id of the message's run. Its header names another run if the message is a copy of a job's message. */
+    /**
+     * The id under which the message's run is looked up. The job's own id can name another message: a successor, a new job
+     * with the same key, or the original of a copied message. The watch then continues with {@link #directRunId}.
+     */
     private volatile String id;
 
     JobCancelWatch(Caller caller, JobCallQueue calls, String type, LeasedMessage<?> message, Runnable onCancelled) {
@@ -59,10 +57,18 @@ final class JobCancelWatch {
 
     /** Asks the server at once, without a wait. */
     CompletionStage<Void> check() {
-        return caller.call(JobCommands.GET_RUN, JobCommands.id(id)).thenAccept(reply -> {
-            if (isRunOfMessage(reply) && statusOf(reply) == JobStatus.CANCELLED) {
+        return check(id);
+    }
+
+    private CompletionStage<Void> check(String runId) {
+        return caller.call(JobCommands.GET_RUN, JobCommands.id(runId)).thenCompose(reply -> {
+            if (!isRunOfMessage(reply) && !runId.equals(directRunId)) {
+                return check(directRunId);
+            }
+            if (statusOf(reply) == JobStatus.CANCELLED) {
                 onCancelled.run();
             }
+            return CompletableFuture.completedStage(null);
         });
     }
 
@@ -105,10 +111,8 @@ final class JobCancelWatch {
         } else if (status == JobStatus.CANCELLED) {
             onCancelled.run();
         } else if (status.hasEnded()) {
-            // The history can lag behind a redrive, so the job may still be cancelled.
-            if (endedReplies.incrementAndGet() < ENDED_REPLIES_MAX) {
-                sendAfter(backoff.next());
-            }
+            // The handler's transaction or another worker has ended it, so it can no longer be cancelled.
+            stop();
         } else if (earlyUntilNanos - System.nanoTime() <= 0) {
             backoff.reset();
             sendAfter(Duration.ZERO);
@@ -118,12 +122,22 @@ final class JobCancelWatch {
     }
 
     private void onFailure(Throwable failure) {
-        // The history does not list a message that was published directly to the queue until the server has seen it.
-        boolean isUnlisted = failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND);
-        if (isUnlisted || JobCommands.isTransient(failure)) {
+        if (failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND)) {
+            onNotFound();
+        } else if (JobCommands.isTransient(failure)) {
             sendAfter(backoff.next());
         } else if (!stopped.isDone()) {
             LOG.log(System.Logger.Level.DEBUG, "a cancellation of job " + id + " will not reach its handler", failure);
+        }
+    }
+
+    /** A job leaves no run if it is purged or its type is deleted. Its handler is told as after a cancel. */
+    private void onNotFound() {
+        if (!id.equals(directRunId)) {
+            id = directRunId;
+            sendAfter(Duration.ZERO);
+        } else if (!stopped.isDone() && message.isHeld()) {
+            onCancelled.run();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.synap.client.job;
 
 import io.synap.client.callback.OwnThreads;
+import io.synap.client.codec.Codec;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.SynapClientException;
@@ -13,6 +14,7 @@ import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.client.work.Backoff;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,11 +28,12 @@ final class JobCommands {
     static final Command UPDATE_TYPE = Command.once("jobs.update_type");
     static final Command DELETE_TYPE = Command.once("jobs.delete_type");
     static final Command LIST_TYPES = Command.repeatable("jobs.list");
-    static final Command RUN = Command.once("jobs.run").withOwnWaitLimit();
+    static final Command RUN = Command.inSession("jobs.run").withOwnWaitLimit();
     static final Command GET_RUN = Command.repeatable("jobs.get_run").withOwnWaitLimit();
     static final Command LIST_RUNS = Command.repeatable("jobs.list_runs");
-    static final Command CANCEL = Command.once("jobs.cancel");
-    static final Command REPORT = Command.once("jobs.report");
+    static final Command SCAN_RUNS = Command.repeatable("jobs.scan_runs");
+    static final Command CANCEL = Command.idempotent("jobs.cancel");
+    static final Command REPORT = Command.inSession("jobs.report");
     static final Command CREATE_SCHEDULE = Command.once("jobs.create_schedule");
     static final Command GET_SCHEDULE = Command.repeatable("jobs.get_schedule");
     static final Command UPDATE_SCHEDULE = Command.once("jobs.update_schedule");
@@ -51,13 +54,18 @@ final class JobCommands {
         return Arguments.none().text("id", id);
     }
 
-    /** Returns the id under which the history lists a message that was published directly to a type's queue. */
+    /** Returns the id that names a job by its message. A message that was published directly has no other. */
     static String directRunId(String type, Delivery<?> delivery) {
         return type + ":message:" + delivery.messageId();
     }
 
     static Arguments type(String type) {
         return Arguments.none().text("type", type);
+    }
+
+    static <P> Arguments newRun(String type, Codec<P> payloads, P payload, RunOptions options) {
+        String json = JobJson.encode(payloads, Objects.requireNonNull(payload, "payload"));
+        return options.fields.writeTo(type(type).json("payload", json));
     }
 
     /** Sends a command that the server answers when the job has ended, or else after the wait. */

@@ -1,5 +1,6 @@
 package io.synap.client.job;
 
+import io.synap.client.wire.OptionalArguments;
 import java.util.Locale;
 
 /**
@@ -7,11 +8,11 @@ import java.util.Locale;
  * operators that it does not know.
  */
 public final class JobFilter {
-    private static final JobFilter ALL = new JobFilter(JobFields.NONE);
+    private static final JobFilter ALL = new JobFilter(OptionalArguments.NONE);
 
-    final JobFields fields;
+    final OptionalArguments fields;
 
-    private JobFilter(JobFields fields) {
+    private JobFilter(OptionalArguments fields) {
         this.fields = fields;
     }
 

@@ -1,6 +1,7 @@
 package io.synap.client.job;
 
 import io.synap.client.codec.Codec;
+import io.synap.client.error.IndeterminateException;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -41,6 +42,9 @@ final class JobResultWait<R> {
     /** The arguments that start the job; null once the server has confirmed that it exists. */
     private volatile @Nullable Arguments start;
 
+    /** Whether a second start does nothing. That is not so for a start that replaces. */
+    private volatile boolean isStartIdempotent;
+
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile @Nullable Throwable lastFailure;
 
@@ -60,8 +64,9 @@ final class JobResultWait<R> {
         this.deadlineNanos = System.nanoTime() + this.timeout.toNanos();
     }
 
-    /** @param arguments those of {@code jobs.run}, with the key that makes the start repeatable */
-    CompletionStage<JobRun<R>> startAndAwait(Arguments arguments) {
+    /** @param arguments those of {@code jobs.run}, with the key of this id */
+    CompletionStage<JobRun<R>> startAndAwait(Arguments arguments, boolean isIdempotent) {
+        isStartIdempotent = isIdempotent;
         start = arguments;
         return await();
     }
@@ -129,7 +134,8 @@ final class JobResultWait<R> {
     }
 
     private void onFailure(Throwable failure) {
-        if (JobCommands.isTransient(failure)) {
+        boolean mayStartTwice = start != null && !isStartIdempotent && failure instanceof IndeterminateException;
+        if (JobCommands.isTransient(failure) && !mayStartTwice) {
             lastFailure = failure;
             sendAgain(backoff.next());
         } else {

@@ -2,14 +2,16 @@ package io.synap.client.job;
 
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.queue.WaitingReason;
 import io.synap.client.wire.JsonDocuments;
 import io.synap.client.wire.Value;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** A job in the server's history, as it was at the time of the reply. Immutable. */
+/** The state of a job, as it was at the time of the reply. Immutable. */
 public final class JobRun<R> {
     private final String id;
     private final JobStatus status;
@@ -45,6 +47,47 @@ public final class JobRun<R> {
         return result.isNull()
                 ? Optional.empty()
                 : Optional.of(JobJson.decode(results, result, () -> "the result of job '" + id + "'"));
+    }
+
+    /**
+     * Decodes the payload. Only a run of {@link Jobs#getRunWithPayload} has one, and only while its message exists: until
+     * the job is completed or cancelled.
+     *
+     * @throws SynapClientException CODEC_FAILED if the codec cannot decode it
+     */
+    public <P> Optional<P> payload(Codec<P> codec) {
+        Value payload = reply.get("payload");
+        return payload.isNull()
+                ? Optional.empty()
+                : Optional.of(JobJson.decode(codec, payload, () -> "the payload of job '" + id + "'"));
+    }
+
+    /** Why no worker has the job; empty unless its status is {@code WAITING} or {@code FAILED}. */
+    public Optional<WaitingReason> waitingReason() {
+        return WaitingReason.of(reply);
+    }
+
+    /** When its delay or its backoff ends; empty if it is not delayed. */
+    public Optional<Instant> runAt() {
+        return JobFields.timeIfAny(reply, "run_at_ms");
+    }
+
+    /** In the reply to a start: whether the job has {@linkplain RunOptions#replace() replaced} a waiting one. */
+    public boolean replaced() {
+        return reply.get("replaced").isTrue();
+    }
+
+    public OptionalInt priority() {
+        Value priority = reply.get("priority");
+        return priority.isNull() ? OptionalInt.empty() : OptionalInt.of((int) priority.integer());
+    }
+
+    public Optional<String> orderingKey() {
+        return reply.get("ordering_key").textIfAny();
+    }
+
+    public Optional<String> fairnessKey() {
+        return reply.get("fairness_key").textIfAny();
     }
 
     /** The progress that the worker has reported, from 0 to 100. */

@@ -13,7 +13,7 @@ public enum JobStatus {
     /** It is a dead letter. */
     DEAD,
     CANCELLED,
-    /** Its message is gone, and the server could not tell whether it was acknowledged or removed. */
+    /** It has ended, but the server no longer knows how: its key is still known, and the history has dropped it. */
     UNKNOWN,
     /** The reply has no status that this client knows, for example because it may start jobs but not read them. */
     HIDDEN;

@@ -38,7 +38,54 @@ public record JobType(
         long running,
         long completed,
         long deadLetters,
-        int workersConnected) {
+        int workersConnected,
+        int fairnessInFlightMax,
+        Duration dedupWindow) {
+    /** A type without a limit for fairness keys, and without a deduplication window. */
+    public JobType(
+            String name,
+            String handler,
+            String description,
+            String queue,
+            Optional<String> url,
+            Optional<String> secret,
+            int concurrency,
+            int attemptsMax,
+            Duration backoff,
+            Duration timeout,
+            int inFlightMax,
+            int rateMax,
+            Duration ratePeriod,
+            boolean paused,
+            long waiting,
+            long running,
+            long completed,
+            long deadLetters,
+            int workersConnected) {
+        this(
+                name,
+                handler,
+                description,
+                queue,
+                url,
+                secret,
+                concurrency,
+                attemptsMax,
+                backoff,
+                timeout,
+                inFlightMax,
+                rateMax,
+                ratePeriod,
+                paused,
+                waiting,
+                running,
+                completed,
+                deadLetters,
+                workersConnected,
+                /* fairnessInFlightMax= */ 0,
+                Duration.ZERO);
+    }
+
     static JobType read(Value reply) {
         return new JobType(
                 reply.get("type").text(),
@@ -54,11 +101,13 @@ public record JobType(
                 (int) numberOrZero(reply, "in_flight_max"),
                 (int) numberOrZero(reply, "rate_max"),
                 durationOrZero(reply, "rate_period_ms"),
-                !reply.get("paused").isNull() && reply.get("paused").flag(),
+                reply.get("paused").isTrue(),
                 numberOrZero(reply, "waiting"),
                 numberOrZero(reply, "running"),
                 numberOrZero(reply, "completed"),
                 numberOrZero(reply, "dead_letters"),
-                (int) numberOrZero(reply, "workers_connected"));
+                (int) numberOrZero(reply, "workers_connected"),
+                (int) numberOrZero(reply, "fairness_in_flight_max"),
+                durationOrZero(reply, "dedup_window_ms"));
     }
 }

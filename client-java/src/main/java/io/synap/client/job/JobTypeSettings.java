@@ -1,5 +1,6 @@
 package io.synap.client.job;
 
+import io.synap.client.wire.OptionalArguments;
 import java.time.Duration;
 
 /**
@@ -7,11 +8,11 @@ import java.time.Duration;
  * Immutable: each method returns a changed copy.
  */
 public final class JobTypeSettings {
-    private static final JobTypeSettings NONE = new JobTypeSettings(JobFields.NONE);
+    private static final JobTypeSettings NONE = new JobTypeSettings(OptionalArguments.NONE);
 
-    final JobFields fields;
+    final OptionalArguments fields;
 
-    private JobTypeSettings(JobFields fields) {
+    private JobTypeSettings(OptionalArguments fields) {
         this.fields = fields;
     }
 
@@ -41,6 +42,19 @@ public final class JobTypeSettings {
     /** The maximum number of jobs that all workers together hold; 0 for no limit. Default: 0. */
     public JobTypeSettings inFlightMax(int jobs) {
         return new JobTypeSettings(fields.count("in_flight_max", jobs));
+    }
+
+    /**
+     * The maximum number of jobs with the same {@linkplain RunOptions#fairnessKey fairness key} that all workers together
+     * hold; 0 for no limit. It does not apply to jobs without a key. Default: 0.
+     */
+    public JobTypeSettings fairnessInFlightMax(int jobs) {
+        return new JobTypeSettings(fields.count("fairness_in_flight_max", jobs));
+    }
+
+    /** For this time after a start, its {@linkplain RunOptions#key(String) key} starts no other job. Default: 5 minutes. */
+    public JobTypeSettings dedupWindow(Duration window) {
+        return new JobTypeSettings(fields.millis("dedup_window_ms", window));
     }
 
     /** The maximum number of deliveries to all workers in each {@link #ratePeriod}; 0 for no limit. Default: 0. */

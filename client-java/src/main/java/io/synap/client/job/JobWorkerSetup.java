@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * {@link PermanentFailureException} makes the job a dead letter, and a {@link PostponeException} delays it. A payload
  * that cannot be decoded, and a result that cannot be encoded or is too large, also make it a dead letter.
  *
- * <p>When a job is cancelled, the worker interrupts its handler, or cancels the stage of an asynchronous handler.
+ * <p>When a job is cancelled, the worker interrupts its handler, or cancels the stage of an asynchronous handler. The
+ * job keeps its place in the type's limits until the handler has returned and its stage is complete, or the lease ends.
  */
 public final class JobWorkerSetup<P, R> {
     /** Processes a job on a thread that may block, and returns its result, or null for none. */

@@ -5,6 +5,7 @@ import static io.synap.client.job.JobCommands.id;
 import io.synap.client.codec.Codec;
 import io.synap.client.live.PagePublisher;
 import io.synap.client.live.PageReader;
+import io.synap.client.queue.JobQueueNames;
 import io.synap.client.queue.Queues;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -43,7 +45,6 @@ import java.util.function.Function;
  * @param <R> the type of results
  */
 public final class Jobs<P, R> {
-    private static final String QUEUE_PREFIX = "{logs}:jobs:";
     private static final int PAGE_ROWS = 200;
 
     private final Caller caller;
@@ -64,9 +65,12 @@ public final class Jobs<P, R> {
         this.results = Objects.requireNonNull(results, "results");
     }
 
-    /** Returns the name of a type's queue, for grants, statistics and dead letters. */
+    /**
+     * Returns the name of a type's queue, for grants, statistics and dead letters. A type that begins with a hash tag, such
+     * as {@code {shop}mail}, has its queue in the shard of that tag.
+     */
     public static String queueOf(String type) {
-        return QUEUE_PREFIX + Objects.requireNonNull(type, "type");
+        return JobQueueNames.queueOf(Objects.requireNonNull(type, "type"));
     }
 
     /** The blocking version. */
@@ -114,22 +118,14 @@ public final class Jobs<P, R> {
         return list(JobCommands.LIST_TYPES, filter, JobType::read);
     }
 
-    /** Starts a job. The call is not repeated after a lost connection, because the job has no key. */
+    /** Starts a job. The call is retried after a lost connection, and is executed only once. */
     public CompletionStage<JobRun<R>> run(String type, P payload) {
         return run(type, payload, RunOptions.none());
     }
 
-    /** Starts a job. If it has a key, the call is repeated after a lost connection. */
+    /** Starts a job with options, such as a key, a delay or a fairness key. */
     public CompletionStage<JobRun<R>> run(String type, P payload, RunOptions options) {
-        Arguments arguments = newRun(type, payload, options);
-        return options.key().isPresent()
-                ? JobCommands.repeating(caller, JobCommands.RUN, arguments).thenApply(this::readRun)
-                : call(JobCommands.RUN, arguments, this::readRun);
-    }
-
-    private Arguments newRun(String type, P payload, RunOptions options) {
-        String json = JobJson.encode(payloads, Objects.requireNonNull(payload, "payload"));
-        return options.fields.writeTo(JobCommands.type(type).json("payload", json));
+        return call(JobCommands.RUN, JobCommands.newRun(type, payloads, payload, options), this::readRun);
     }
 
     /** Starts a job, and waits for it as {@link #waitFor} does. */
@@ -138,13 +134,16 @@ public final class Jobs<P, R> {
     }
 
     /**
-     * Starts a job, and waits for it as {@link #waitFor} does. A job without a key gets a random one, so that the start can
-     * be repeated after a lost connection.
+     * Starts a job, and waits for it as {@link #waitFor} does. A job without a key gets a random one, so that its id is
+     * known even if no reply arrives in time.
      */
     public CompletionStage<JobRun<R>> runAndWait(String type, P payload, RunOptions options, Duration timeout) {
+        if (options.replaces() && options.key().isEmpty()) {
+            throw new IllegalArgumentException("replace needs a key");
+        }
         String key = options.key().orElseGet(() -> UUID.randomUUID().toString());
         return new JobResultWait<>(caller, limits, results, type + ":" + key, timeout)
-                .startAndAwait(newRun(type, payload, options.key(key)));
+                .startAndAwait(JobCommands.newRun(type, payloads, payload, options.key(key)), !options.replaces());
     }
 
     /**
@@ -160,7 +159,7 @@ public final class Jobs<P, R> {
 
     /** Cancels a job that waits or runs, and returns its run. A job that has ended stays as it is. */
     public CompletionStage<JobRun<R>> cancel(String id) {
-        return JobCommands.repeating(caller, JobCommands.CANCEL, id(id)).thenApply(this::readRun);
+        return call(JobCommands.CANCEL, id(id), this::readRun);
     }
 
     /** Returns the current state of a job, with its result if it has one. */
@@ -168,7 +167,28 @@ public final class Jobs<P, R> {
         return call(JobCommands.GET_RUN, id(id), this::readRun);
     }
 
-    /** Lists the history, the newest job first, without results. */
+    /** Like {@link #getRun}, and the run has its {@linkplain JobRun#payload payload} while its message exists. */
+    public CompletionStage<JobRun<R>> getRunWithPayload(String id) {
+        return call(JobCommands.GET_RUN, id(id).flag("with_payload", true), this::readRun);
+    }
+
+    /**
+     * Lists the runs of a type without results, however many there are. A job whose status changes during the scan can be
+     * missing, or appear twice.
+     */
+    public PagePublisher<JobRun<R>> scanRuns(String type, RunScanFilter filter) {
+        return new PagePublisher<>(
+                executor,
+                cursor -> call(
+                        JobCommands.SCAN_RUNS,
+                        pageAt(cursor, filter.fields.writeTo(JobCommands.type(type))),
+                        page -> readPage(page.get("items"), page.get("next_cursor"), this::readRun)));
+    }
+
+    /**
+     * Searches the runs of all types, the newest job first, without results. Of a large backlog, the server searches only
+     * the newest jobs; {@link #scanRuns} reads all.
+     */
     public PagePublisher<JobRun<R>> listRuns(JobFilter filter) {
         return list(JobCommands.LIST_RUNS, filter, this::readRun);
     }
@@ -264,15 +284,20 @@ public final class Jobs<P, R> {
     }
 
     private <T> PagePublisher<T> list(Command command, JobFilter filter, Function<Value, T> reader) {
-        return new PagePublisher<>(executor, cursor -> {
-            Arguments arguments = filter.fields.writeTo(Arguments.none()).integer("limit", PAGE_ROWS);
-            cursor.ifPresent(from -> arguments.text("cursor", from));
-            return call(
-                    command,
-                    arguments,
-                    page -> new PageReader.Page<>(
-                            page.get("data").elements().stream().map(reader).toList(),
-                            page.get("metadata").get("cursor").textIfAny()));
-        });
+        return new PagePublisher<>(
+                executor,
+                cursor -> call(
+                        command,
+                        pageAt(cursor, filter.fields.writeTo(Arguments.none())),
+                        page -> readPage(page.get("data"), page.get("metadata").get("cursor"), reader)));
+    }
+
+    private static Arguments pageAt(Optional<String> cursor, Arguments selection) {
+        cursor.ifPresent(from -> selection.text("cursor", from));
+        return selection.integer("limit", PAGE_ROWS);
+    }
+
+    private static <T> PageReader.Page<T> readPage(Value items, Value nextCursor, Function<Value, T> reader) {
+        return new PageReader.Page<>(items.elements().stream().map(reader).toList(), nextCursor.textIfAny());
     }
 }

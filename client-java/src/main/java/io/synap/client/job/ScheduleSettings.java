@@ -1,6 +1,7 @@
 package io.synap.client.job;
 
 import io.synap.client.codec.Codec;
+import io.synap.client.wire.OptionalArguments;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Locale;
@@ -23,11 +24,11 @@ public final class ScheduleSettings {
         ALL
     }
 
-    private static final ScheduleSettings NONE = new ScheduleSettings(JobFields.NONE);
+    private static final ScheduleSettings NONE = new ScheduleSettings(OptionalArguments.NONE);
 
-    final JobFields fields;
+    final OptionalArguments fields;
 
-    private ScheduleSettings(JobFields fields) {
+    private ScheduleSettings(OptionalArguments fields) {
         this.fields = fields;
     }
 

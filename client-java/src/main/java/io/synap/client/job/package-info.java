@@ -1,6 +1,6 @@
 /**
  * Background jobs: queues with a history, results and cron schedules. Reading order: {@code Jobs}, {@code JobRun},
- * {@code JobWorkerSetup}, {@code Job}, then {@code JobResultWait} and {@code JobCancelWatch}.
+ * {@code JobWorkerSetup}, {@code Job}, {@code JobSteps}, then {@code JobResultWait} and {@code JobCancelWatch}.
  */
 @NullMarked
 package io.synap.client.job;

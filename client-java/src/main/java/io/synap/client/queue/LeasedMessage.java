@@ -13,7 +13,8 @@ public final class LeasedMessage<T> {
         /**
          * Sends the call; it must not throw. It is sent again if the message was redelivered to this worker meanwhile.
          *
-         * @return fails with {@link PermanentFailureException} to make the message a dead letter
+         * @return fails with {@link PermanentFailureException} to make the message a dead letter, and with
+         *     {@link PostponeException} to release it
          */
         CompletionStage<?> send(String receipt);
     }
@@ -49,6 +50,11 @@ public final class LeasedMessage<T> {
     /** Sets the call that acknowledges the message if the handler succeeds. */
     public void acknowledgeWith(Acknowledgement acknowledgement) {
         item.acknowledgement = acknowledgement;
+    }
+
+    /** Notes that the server has cancelled the message. The worker no longer extends its lease, but still settles it. */
+    public void stopExtending() {
+        tracker.markLeaseLost(item, receipt());
     }
 
     /** Forgets a message that the server has removed. The worker neither extends its lease nor settles it. */

@@ -11,11 +11,13 @@ import io.synap.client.transport.TransactionOutcome;
 import io.synap.client.transport.TransactionParticipant;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Utf8Text;
+import io.synap.client.wire.Value;
 import io.synap.client.work.Batches;
 import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.PostponeException;
 import io.synap.client.work.Settling;
 import io.synap.client.work.WorkerListener;
+import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -134,10 +136,23 @@ final class QueueAcknowledger<T> implements Settling<Held<T>>, TransactionPartic
     }
 
     private List<String> settledReceipts(Step step) {
+        if (completesJobOfQueue(step)) {
+            return step.arguments().get("receipt").textIfAny().stream().toList();
+        }
         List<String> receipts = step.settledReceipts("queue");
         return receipts.isEmpty() || step.arguments().get("queue").textIfAny().equals(Optional.of(queue))
                 ? receipts
                 : List.of();
+    }
+
+    private boolean completesJobOfQueue(Step step) {
+        return step.command().equals("jobs.report")
+                && step.arguments().get("complete").equals(new Value.Flag(true))
+                && step.arguments()
+                        .get("type")
+                        .textIfAny()
+                        .map(JobQueueNames::queueOf)
+                        .equals(Optional.of(queue));
     }
 
     private void forget(Held<T> item) {
@@ -163,6 +178,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>>, TransactionPartic
                     Throwable reason = Caller.cause(failure);
                     if (reason instanceof PermanentFailureException) {
                         rejectAndReport(ack.item, reason);
+                    } else if (reason instanceof PostponeException) {
+                        failed(List.of(ack.item), reason);
                     } else {
                         onAckRefused(ack, reason, !isClientClosed(reason));
                     }
@@ -374,8 +391,15 @@ final class QueueAcknowledger<T> implements Settling<Held<T>>, TransactionPartic
     private void onLeasesExtended(Map<String, Held<T>> byReceipt, Settlement settlement, long leaseDeadlineNanos) {
         for (Settlement.Refusal refusal : settlement.refused()) {
             Held<T> item = byReceipt.remove(refusal.receipt());
-            if (item != null && inFlightTracker.markLeaseLost(item, refusal.receipt())) {
+            if (item == null) {
+                continue;
+            }
+            if (inFlightTracker.markLeaseLost(item, refusal.receipt())) {
                 policy.listener.notSettled(item.delivery, refusal.reason());
+            } else if (refusal.reason().is(ErrorCode.MESSAGE_NOT_FOUND) && inFlightTracker.isFinished(item)) {
+                // A prefetched message that was cancelled gets no handler, and keeps its place until it is settled.
+                nacksAndRejects.add(
+                        new NackOrReject<>(List.of(item), NACK, Nack.released().writeTo(Arguments.none())));
             }
         }
         byReceipt.forEach((receipt, item) -> inFlightTracker.onLeaseExtended(item, receipt, leaseDeadlineNanos));

@@ -15,6 +15,8 @@ public record QueuePage(List<String> names, Optional<String> cursor) {
 
     /** Returns the names of the server's internal queues on this page. */
     public List<String> internal() {
-        return names.stream().filter(name -> name.startsWith("{logs}:")).toList();
+        return names.stream()
+                .filter(name -> name.startsWith("{logs}:") || JobQueueNames.isTagged(name))
+                .toList();
     }
 }

@@ -11,6 +11,7 @@ import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.job.JobSteps;
 import io.synap.client.kv.Kv;
 import io.synap.client.limit.Limits;
 import io.synap.client.pubsub.PubSub;
@@ -111,6 +112,21 @@ public final class Transaction {
 
     public <V> Queues<V> queues(Codec<V> codec) {
         return new Queues<>(stepCaller, executor, codec);
+    }
+
+    /** The steps on jobs whose payloads and results are JSON documents as text. */
+    public JobSteps<String, String> jobs() {
+        return jobs(Codec.text());
+    }
+
+    /** The steps on jobs with payloads of the codec's type. Results are JSON documents as text. */
+    public <P> JobSteps<P, String> jobs(Codec<P> payloads) {
+        return jobs(payloads, Codec.text());
+    }
+
+    /** The steps on jobs with payloads and results of the codecs' types. Both must encode JSON. */
+    public <P, R> JobSteps<P, R> jobs(Codec<P> payloads, Codec<R> results) {
+        return new JobSteps<>(stepCaller, payloads, results);
     }
 
     public Rooms<String> rooms() {

@@ -56,6 +56,10 @@ public final class OptionalArguments {
         return new OptionalArguments(all);
     }
 
+    public boolean has(String name) {
+        return values.containsKey(name);
+    }
+
     public Optional<String> findText(String name) {
         return values.getOrDefault(name, Value.nothing()).textIfAny();
     }
