@@ -66,7 +66,7 @@ async def deploy(
     folder.mkdir()
     settings = ["server.event_loops=4"] if topology == "event-loops" else []
     if for_failover and not with_jobs:
-        settings.append("logs.enabled=false")
+        settings += ["logs.enabled=false", "jobs.enabled=false"]
     if hook_url:
         settings += _accounts_and_hook(folder, hook_url)
     with ExitStack() as running:

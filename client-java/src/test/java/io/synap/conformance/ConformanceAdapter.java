@@ -12,9 +12,10 @@ import io.synap.client.codec.JsonCodec;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.FailedCondition;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.job.Job;
 import io.synap.client.job.JobFailedException;
+import io.synap.client.job.JobRun;
 import io.synap.client.job.JobTimeoutException;
-import io.synap.client.job.JobTypeSettings;
 import io.synap.client.job.Jobs;
 import io.synap.client.job.RunOptions;
 import io.synap.client.kv.KeyEvent;
@@ -23,6 +24,7 @@ import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Queues;
+import io.synap.client.queue.WaitingReason;
 import io.synap.client.room.From;
 import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.NewEvent;
@@ -71,6 +73,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConformanceAdapter {
     private static final ObjectMapper JSON = new ObjectMapper(
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build());
+    private static final Codec<String> JSON_TEXT = JsonCodec.of(String.class);
 
     /** @param opened gets a permit for each subscription that the server has accepted */
     private record Client(SynapClient synap, Semaphore opened) {}
@@ -231,7 +234,7 @@ public final class ConformanceAdapter {
             case "outage" -> {
                 return synap.outage().map(SynapClientException::code).orElse(null);
             }
-            case "declare", "run", "wait", "cancel_job" -> {
+            case "declare", "run", "wait", "cancel_job", "submit", "inspect", "scan" -> {
                 return callJobs(jobs(synap), request);
             }
             case "promote", "discard" -> {
@@ -242,7 +245,7 @@ public final class ConformanceAdapter {
             }
             case "renew" -> await(request, synap.renewToken());
             case "push" -> await(request, synap.lists(Codec.text()).addLast(key, List.of(value)));
-            case "publish" -> await(request, synap.queues().publish(queue, value));
+            case "publish" -> await(request, synap.queues().publish(queue, value, RequestOptions.ofPublish(request)));
             case "append" -> await(request, synap.rooms().publish(room, value));
             case "produce", "grow", "compact" -> await(request, callTopic(synap.topics(), request));
             default -> open(id, client, request);
@@ -252,7 +255,11 @@ public final class ConformanceAdapter {
 
     private Object transact(Transaction transaction, JsonNode request) {
         CompletionStage<Long> sum = countUpTo(transaction, request);
-        transaction.queues().publish(request.path("queue").asText(), "job");
+        if (request.has("type")) {
+            transaction.jobs(JSON_TEXT).run(request.path("type").asText(), "job");
+        } else {
+            transaction.queues().publish(request.path("queue").asText(), "job");
+        }
         try {
             await(request, transaction.commit());
             return await(request, sum);
@@ -275,16 +282,15 @@ public final class ConformanceAdapter {
     }
 
     private static Jobs<String, String> jobs(SynapClient synap) {
-        return synap.jobs(JsonCodec.of(String.class), JsonCodec.of(String.class));
+        return synap.jobs(JSON_TEXT, JSON_TEXT);
     }
 
-    private @Nullable String callJobs(Jobs<String, String> jobs, JsonNode request) {
+    private @Nullable Object callJobs(Jobs<String, String> jobs, JsonNode request) {
         String type = request.path("type").asText();
         String job = request.path("job").asText();
         String value = request.path("value").asText();
         Duration timeout = millis(request, "timeout_ms");
-        RunOptions options =
-                request.has("key") ? RunOptions.none().key(request.path("key").asText()) : RunOptions.none();
+        RunOptions options = RequestOptions.ofRun(request);
         return switch (request.path("op").asText()) {
             case "run" ->
                 (blocking
@@ -298,12 +304,30 @@ public final class ConformanceAdapter {
                         .orElse(null);
             case "cancel_job" ->
                 await(request, jobs.cancel(job)).status().name().toLowerCase(Locale.ROOT);
+            case "submit" -> {
+                JobRun<String> run = await(request, jobs.run(type, value, options));
+                yield Map.of("id", run.id(), "replaced", run.replaced());
+            }
+            case "inspect" -> describe(await(request, jobs.getRunWithPayload(job)));
+            case "scan" ->
+                jobs.blocking()
+                        .scanRuns(type, RequestOptions.ofScan(request))
+                        .map(JobRun::id)
+                        .sorted()
+                        .toList();
             default -> {
-                int attempts = request.path("attempts_max").asInt();
-                await(request, jobs.declareType(type, JobTypeSettings.none().attemptsMax(attempts)));
+                await(request, jobs.declareType(type, RequestOptions.ofType(request)));
                 yield null;
             }
         };
+    }
+
+    private static ObjectNode describe(JobRun<String> run) {
+        return JSON.createObjectNode()
+                .put("status", run.status().name().toLowerCase(Locale.ROOT))
+                .put("waiting_reason", run.waitingReason().map(WaitingReason::text).orElse(null))
+                .put("fairness_key", run.fairnessKey().orElse(null))
+                .put("payload", run.payload(JSON_TEXT).orElse(null));
     }
 
     private int changeMessage(Queues<String> queues, JsonNode request) {
@@ -425,11 +449,16 @@ public final class ConformanceAdapter {
                     .lease(millis(request, "lease_ms"))
                     .leaseMax(millis(request, "lease_max_ms"))
                     .grace(millis(request, "grace_ms"));
+            Function<Job<String>, CompletableFuture<String>> handler = job -> handle(
+                    event(id).put("value", job.payload()),
+                    finish -> commit(
+                            synap,
+                            finish,
+                            steps -> steps.jobs(JSON_TEXT, JSON_TEXT)
+                                    .complete(job, finish.path("result").asText())));
             return blocking
-                    ? setup.handleWithResult(job ->
-                            awaitJob(id, handle(event(id).put("value", job.payload()))))
-                    : setup.handleAsyncWithResult(job ->
-                            watchJob(id, handle(event(id).put("value", job.payload()))));
+                    ? setup.handleWithResult(job -> awaitJob(id, handler.apply(job)))
+                    : setup.handleAsyncWithResult(job -> watchJob(id, handler.apply(job)));
         }
         if (request.has("queue")) {
             var setup = synap.queues()
@@ -480,17 +509,25 @@ public final class ConformanceAdapter {
         }
     }
 
+    /** Returns a stage that reports a request to cancel it, and still ends only with the handler's work. */
     private static CompletableFuture<String> watchJob(int worker, CompletableFuture<String> result) {
+        CompletableFuture<String> stage = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean mayInterrupt) {
+                if (!isDone()) {
+                    write(event(worker).put("cancelled", true));
+                }
+                return false;
+            }
+        };
         result.whenComplete((value, failure) -> {
-            if (result.isCancelled()) {
-                write(event(worker).put("cancelled", true));
+            if (failure == null) {
+                stage.complete(value);
+            } else {
+                stage.completeExceptionally(failure);
             }
         });
-        return result;
-    }
-
-    private CompletableFuture<String> handle(ObjectNode jobEvent) {
-        return handle(jobEvent, finish -> {});
+        return stage;
     }
 
     /** Reports a handler's call, and returns the stage that {@code finish} completes. */
@@ -503,7 +540,7 @@ public final class ConformanceAdapter {
             case "ack" -> finish.path("result").asText();
             case "commit" -> {
                 commit.accept(finish);
-                yield "";
+                yield "ignored";
             }
             case "reject" -> throw new PermanentFailureException("reject");
             case "postpone" -> throw new PostponeException(millis(finish, "delay_ms"));

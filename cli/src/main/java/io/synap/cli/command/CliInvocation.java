@@ -174,7 +174,7 @@ public final class CliInvocation implements Callable<Integer> {
         for (CliArgumentPrefix prefix : command.prefixes()) {
             if (prefix.argument().equals(parameter) && has(prefix.flag())) {
                 // The request keeps the first value of a field.
-                target.text(field, prefix.text() + value.get());
+                target.text(field, prefix.prefixed().apply((String) value.get()));
             }
         }
         if (parameter.type() == CliParameterType.CONTENT) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Reads lists that the server returns in pages. Stateless. */
 public final class CliPageFetcher {
@@ -19,11 +20,27 @@ public final class CliPageFetcher {
 
     private CliPageFetcher() {}
 
+    /** Where a page has its objects, and the cursor of the next page. */
+    private record PageFormat(String rowsField, UnaryOperator<Value> nextCursor) {
+        static final PageFormat LIST =
+                new PageFormat("data", page -> page.get("metadata").get("cursor"));
+        static final PageFormat SCAN = new PageFormat("items", page -> page.get("next_cursor"));
+    }
+
     /** Prints up to {@code --limit} objects, and a note if there may be more. */
     public static int print(CliInvocation run, String command, TableColumns columns) {
+        return print(run, command, PageFormat.LIST, columns);
+    }
+
+    /** Like {@link #print}, for a command whose pages are {@code {items, next_cursor}}. */
+    public static int printScan(CliInvocation run, String command, TableColumns columns) {
+        return print(run, command, PageFormat.SCAN, columns);
+    }
+
+    private static int print(CliInvocation run, String command, PageFormat format, TableColumns columns) {
         CliOutput output = run.output();
         List<Value> rows = new ArrayList<>();
-        boolean hasMore = forEach(run, command, run::request, rows::add);
+        boolean hasMore = forEach(run, command, format, run::request, rows::add);
         columns.print(output, rows);
         noteIfTruncated(hasMore, output);
         return ExitCodes.OK;
@@ -32,15 +49,28 @@ public final class CliPageFetcher {
     /** Emits up to {@code --limit} objects, and returns whether there may be more. */
     public static boolean forEach(
             CliInvocation run, String command, Supplier<CliRequestBuilder> request, Consumer<Value> consumer) {
+        return forEach(run, command, PageFormat.LIST, request, consumer);
+    }
+
+    private static boolean forEach(
+            CliInvocation run,
+            String command,
+            PageFormat format,
+            Supplier<CliRequestBuilder> request,
+            Consumer<Value> consumer) {
         long limit = run.get(LIMIT);
         long fetched = 0;
         Optional<String> cursor = Optional.empty();
         do {
             long pageSize = limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - fetched);
             Value page = page(run, command, request.get().number("limit", pageSize), cursor);
-            page.get("data").elements().forEach(consumer);
-            fetched += page.get("data").elements().size();
-            cursor = page.get("metadata").get("cursor").textIfAny();
+            List<Value> rows = page.get(format.rowsField()).elements();
+            rows.forEach(consumer);
+            fetched += rows.size();
+            if (cursor.isEmpty() && page.get("truncated").isTrue()) {
+                run.output().note("the server has searched only the newest entries");
+            }
+            cursor = format.nextCursor().apply(page).textIfAny();
         } while (cursor.isPresent() && (limit == 0 || fetched < limit));
         return cursor.isPresent();
     }

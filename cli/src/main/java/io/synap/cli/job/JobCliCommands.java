@@ -4,6 +4,7 @@ import static io.synap.cli.job.JobCliActions.PAYLOAD;
 import static io.synap.cli.job.JobCliActions.PRINT_RUN_ID;
 
 import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliPageFetcher;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
@@ -18,9 +19,11 @@ public final class JobCliCommands {
     private static final CliParameter<String> ZONE =
             CliParameter.text("--time-zone ZONE", "time_zone", "Time zone, such as Europe/Berlin; default: UTC.");
     private static final CliParameter<String> CRON = CliParameter.text(
-            "--cron EXPRESSION", "cron", "Cron expression: five fields, six with seconds, or a name such as @daily.");
+            "--cron EXPRESSION", "cron", "Five cron fields, six with seconds, a name such as @daily, or @every 90s.");
     private static final CliParameter<String> TYPE_FILTER =
             CliParameter.text("--type TYPE", "type", "Filter by job type.");
+    private static final CliParameter<String> STATUS_FILTER =
+            CliParameter.text("--status STATUS", "status", "Filter by status, such as dead.");
     private static final CliResultPrinter PRINT_OK = CliResultPrinter.done("OK");
 
     private static final List<CliParameter<?>> JOB_TYPE_OPTIONS = List.of(
@@ -36,6 +39,11 @@ public final class JobCliCommands {
                     "Webhook response timeout, and the lease of a worker that sets none."),
             CliParameter.number(
                     "--in-flight-max COUNT", "in_flight_max", "Maximum jobs that all workers hold; 0 for no limit."),
+            CliParameter.number(
+                    "--fairness-in-flight-max COUNT",
+                    "fairness_in_flight_max",
+                    "Maximum jobs with one fairness key that all workers hold; 0 for no limit."),
+            CliParameter.time("--dedup-window TIME", "dedup_window_ms", "Minimum time for which a job's key holds."),
             CliParameter.number("--rate-max COUNT", "rate_max", "Maximum deliveries in each period; 0 for no limit."),
             CliParameter.time("--rate-period TIME", "rate_period_ms", "The period of --rate-max; default: 1s."));
 
@@ -90,6 +98,7 @@ public final class JobCliCommands {
         jobs.command("delete", "Delete a job type with its queue and its history.", TYPE)
                 .calls("jobs.delete_type", PRINT_OK);
         addRunCommands(jobs);
+        addRunQueries(jobs);
         return jobs;
     }
 
@@ -97,7 +106,13 @@ public final class JobCliCommands {
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
                         JobCliActions.DELAY,
+                        JobCliActions.RUN_AT,
                         JobCliActions.KEY,
+                        JobCliActions.REPLACE,
+                        JobCliActions.DELAY_MAX,
+                        JobCliActions.PRIORITY,
+                        JobCliActions.ORDERING_KEY,
+                        JobCliActions.FAIRNESS_KEY,
                         JobCliActions.CORRELATION_ID,
                         JobCliActions.CAUSATION_ID,
                         JobCliActions.WAIT)
@@ -116,14 +131,25 @@ public final class JobCliCommands {
                         CliParameter.json("--result JSON", "result", "The job's result."),
                         CliParameter.flag("--complete", "complete", "Also acknowledge the job, which completes it."))
                 .calls("jobs.report", PRINT_OK);
-        jobs.command("history", "List job runs, the newest first.", TYPE_FILTER)
-                .with(CliParameter.text("--status STATUS", "status", "Filter by status, such as dead."))
+    }
+
+    private static void addRunQueries(CliCommandGroup jobs) {
+        jobs.command("history", "List the recent runs of all types, the newest first.", TYPE_FILTER, STATUS_FILTER)
                 .lists(
                         "jobs.list_runs",
                         new TableColumns("id", "type", "status", "attempts")
                                 .instant("created", "created_ms")
+                                .column("waiting_reason")
                                 .column("last_error"));
-        jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", JobCliActions::printDetails);
+        TableColumns scanColumns = new TableColumns("id", "status", "attempts", "fairness_key", "waiting_reason")
+                .instant("run_at", "run_at_ms")
+                .column("last_error");
+        jobs.command("scan", "List the runs of a type, however many there are, and why they wait.", TYPE)
+                .with(STATUS_FILTER, JobCliActions.CORRELATION_ID, CliPageFetcher.LIMIT)
+                .runs(invocation -> CliPageFetcher.printScan(invocation, "jobs.scan_runs", scanColumns));
+        jobs.command("status", "Show a run with its result, or why it waits.", ID)
+                .with(CliParameter.flag("--with-payload", "with_payload", "Also show the payload, if it still exists."))
+                .calls("jobs.get_run", JobCliActions::printDetails);
     }
 
     private static CliCommandGroup schedules() {

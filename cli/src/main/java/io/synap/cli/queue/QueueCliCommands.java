@@ -19,6 +19,7 @@ import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.queue.JobQueueNames;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.Plural;
@@ -43,7 +44,7 @@ public final class QueueCliCommands {
     private static final CliArgumentPrefix JOB_TYPE = new CliArgumentPrefix(
             QUEUE,
             CliParameter.flag("--job-type", "", "QUEUE is the name of a job type; use its queue."),
-            "{logs}:jobs:");
+            JobQueueNames::queueOf);
     private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
             "RECEIPT...", "", "A receipt that receive printed, or a message ID for the current delivery.");
     private static final CliParameter<String> ERROR =

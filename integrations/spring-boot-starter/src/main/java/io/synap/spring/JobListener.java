@@ -18,6 +18,7 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface JobListener {
+    /** A hash tag at its start, as in <code>{shop}mail</code>, places the jobs in the shard of that tag. */
     String type();
 
     /** The number of concurrent calls of the method. */
@@ -35,6 +36,12 @@ public @interface JobListener {
     /** The number of jobs that all workers together may hold; 0 for no limit. */
     String inFlightMax() default "";
 
+    /** The number of jobs with the same fairness key that all workers together may hold; 0 for no limit. */
+    String fairnessInFlightMax() default "";
+
+    /** The minimum time for which the key of a job starts no other job, such as {@code 1h}. */
+    String dedupWindow() default "";
+
     /** The number of deliveries to all workers in each {@link #ratePeriod}; 0 for no limit. */
     String rateMax() default "";
 
@@ -42,8 +49,9 @@ public @interface JobListener {
     String ratePeriod() default "";
 
     /**
-     * A cron expression. It declares a schedule with the type's name as its id, whose jobs have an empty object as their
-     * payload. Each tick starts one job, however many instances of the application run.
+     * A cron expression, or an interval such as <code>@every 90s</code>. It declares a schedule whose jobs have an empty
+     * object as their payload. Its id is the type's name; for the type <code>{shop}mail</code> it is {@code shop.mail}. Each
+     * tick starts one job, however many instances of the application run.
      */
     String cron() default "";
 

@@ -112,6 +112,7 @@ final class ListenerScanner {
         QueueSettings limited =
                 withInteger(QueueSettings.none(), QueueSettings::maxDeliveries, listener.maxDeliveries());
         limited = withInteger(limited, QueueSettings::inFlightMax, listener.inFlightMax());
+        limited = withInteger(limited, QueueSettings::fairnessInFlightMax, listener.fairnessInFlightMax());
         limited = withInteger(limited, QueueSettings::rateMax, listener.rateMax());
         limited = withDuration(limited, QueueSettings::ratePeriod, listener.ratePeriod());
         QueueSettings settings = withBackoff(limited, limited::backoff, listener.backoffMin(), listener.backoffMax());
@@ -165,10 +166,22 @@ final class ListenerScanner {
                 () -> {
                     client.jobs().blocking().declareType(type, settings);
                     if (!cron.isEmpty()) {
-                        client.jobs().blocking().declareSchedule(type, type, cron, schedule);
+                        client.jobs().blocking().declareSchedule(scheduleId(type), type, cron, schedule);
                     }
                 },
                 () -> worker.handleWithResult(job -> method.invoke(job, job.payload())));
+    }
+
+    /** The id of a schedule cannot contain the braces of a hash tag. */
+    private static String scheduleId(String type) {
+        return type.replace("{", "").replace('}', '.');
+    }
+
+    private static ZoneId zoneIgnoringCase(String name) {
+        return ZoneId.of(ZoneId.getAvailableZoneIds().stream()
+                .filter(name::equalsIgnoreCase)
+                .findFirst()
+                .orElse(name));
     }
 
     /** An absent parameter or result is never converted, so it needs no mapper. */
@@ -181,6 +194,8 @@ final class ListenerScanner {
                 withInteger(JobTypeSettings.none(), JobTypeSettings::attemptsMax, listener.attemptsMax());
         settings = withDuration(settings, JobTypeSettings::backoff, listener.backoff());
         settings = withInteger(settings, JobTypeSettings::inFlightMax, listener.inFlightMax());
+        settings = withInteger(settings, JobTypeSettings::fairnessInFlightMax, listener.fairnessInFlightMax());
+        settings = withDuration(settings, JobTypeSettings::dedupWindow, listener.dedupWindow());
         settings = withInteger(settings, JobTypeSettings::rateMax, listener.rateMax());
         return withDuration(settings, JobTypeSettings::ratePeriod, listener.ratePeriod());
     }
@@ -190,7 +205,7 @@ final class ListenerScanner {
         String overlap = resolve(listener.overlap()).toUpperCase(Locale.ROOT);
         Assert.isTrue(List.of("", "ALLOW", "SKIP").contains(overlap), "overlap must be allow or skip");
         ScheduleSettings settings = ScheduleSettings.none();
-        settings = zone.isEmpty() ? settings : settings.timeZone(ZoneId.of(zone));
+        settings = zone.isEmpty() ? settings : settings.timeZone(zoneIgnoringCase(zone));
         return overlap.isEmpty() ? settings : settings.overlap(ScheduleSettings.Overlap.valueOf(overlap));
     }
 

@@ -37,6 +37,9 @@ public @interface QueueListener {
     /** The number of messages that all consumers together may hold; 0 for no limit. If it is empty, the setting stays. */
     String inFlightMax() default "";
 
+    /** The number of messages with the same fairness key that all consumers together may hold; 0 for no limit. */
+    String fairnessInFlightMax() default "";
+
     /** The deliveries to all consumers in each {@link #ratePeriod}; 0 for no limit. If it is empty, the setting stays. */
     String rateMax() default "";
 

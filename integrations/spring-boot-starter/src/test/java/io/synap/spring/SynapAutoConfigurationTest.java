@@ -11,6 +11,7 @@ import io.synap.client.job.Job;
 import io.synap.client.job.JobFailedException;
 import io.synap.client.job.JobStatus;
 import io.synap.client.job.JobType;
+import io.synap.client.job.RunOptions;
 import io.synap.client.job.Schedule;
 import io.synap.client.job.ScheduleSettings;
 import io.synap.client.queue.DeadLetterFilter;
@@ -18,6 +19,7 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.SharedGroupSettings;
+import io.synap.client.transaction.Transaction;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.work.PermanentFailureException;
@@ -378,6 +380,42 @@ final class SynapAutoConfigurationTest {
             assertThatThrownBy(() -> jobs.runAndWait("echo", "permanent", String.class, WAIT_MAX))
                     .isInstanceOf(JobFailedException.class)
                     .hasMessageContaining("give up");
+        }
+    }
+
+    record TaggedListener(SynapClient synap, SynapJobs jobs) {
+        @JobListener(
+                type = "{shop}bill",
+                fairnessInFlightMax = "2",
+                dedupWindow = "1h",
+                cron = "@every 300d",
+                zone = "europe/berlin")
+        void bill(Job<Item> job) {
+            Transaction transaction = synap.transaction();
+            transaction.kv().increment("{shop}billed");
+            jobs.completeIn(transaction, job, new Item(job.payload().id() + 1));
+            transaction.commitAndWait();
+        }
+    }
+
+    @Test
+    void jobOfATaggedTypeStartsAndCompletesInTransactions() {
+        try (var context =
+                application("jobs", TaggedListener.class, ObjectMapper.class).run()) {
+            SynapJobs jobs = context.getBean(SynapJobs.class);
+            Transaction transaction = context.getBean(SynapClient.class).transaction();
+            CompletionStage<String> started = jobs.runIn(transaction, "{shop}bill", new Item(1), RunOptions.none());
+            transaction.commitAndWait();
+            String id = Caller.await(started);
+
+            assertThat(jobs.waitFor(id, Item.class, WAIT_MAX).result()).contains(new Item(2));
+            assertThat(jobs.getRun(id, Item.class).attempts()).isEqualTo(1);
+            assertThat(client.kv().blocking().get("{shop}billed")).contains("1");
+            assertThat(client.jobs().blocking().getType("{shop}bill"))
+                    .extracting(JobType::fairnessInFlightMax, JobType::dedupWindow)
+                    .containsExactly(2, Duration.ofHours(1));
+            assertThat(client.jobs().blocking().getSchedule("shop.bill").timeZone())
+                    .isEqualTo("Europe/Berlin");
         }
     }
 

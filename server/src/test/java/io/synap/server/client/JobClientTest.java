@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
 import io.synap.client.codec.JsonCodec;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.job.BlockingJobs;
@@ -19,11 +20,16 @@ import io.synap.client.job.JobType;
 import io.synap.client.job.JobTypeSettings;
 import io.synap.client.job.Jobs;
 import io.synap.client.job.RunOptions;
+import io.synap.client.job.RunScanFilter;
 import io.synap.client.job.Schedule;
 import io.synap.client.job.ScheduleSettings;
 import io.synap.client.job.ScheduleTick;
 import io.synap.client.queue.PublishOptions;
+import io.synap.client.queue.PurgeScope;
+import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
+import io.synap.client.queue.WaitingReason;
+import io.synap.client.transaction.Transaction;
 import io.synap.client.work.PostponeException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
@@ -154,7 +160,7 @@ final class JobClientTest {
     @ValueSource(booleans = {false, true})
     void unusableResultFailsTheJobWithoutARetry(boolean embedded) {
         Jobs<String, String> jobs = declared(client(embedded));
-        Map<String, String> results = Map.of("1", '"' + "x".repeat(300_000) + '"', "2", "not JSON", "3", "\"\uD800\"");
+        Map<String, String> results = Map.of("1", '"' + "x".repeat(1_500_000) + '"', "2", "not JSON", "3", "\"\uD800\"");
         try (Worker _ = jobs.worker(type).listener(listener).handleWithResult(job -> results.get(job.payload()))) {
             for (String payload : results.keySet()) {
                 assertThatThrownBy(() -> jobs.blocking().runAndWait(type, payload, SOON))
@@ -216,7 +222,6 @@ final class JobClientTest {
         jobs.blocking().cancel(original);
         PublishOptions header = PublishOptions.none().header("job_id", original);
         remote.queues().blocking().publish(Jobs.queueOf(type), "{\"id\":\"" + original + "\"}", header);
-        CompletableFuture<Boolean> reportedOnce = new CompletableFuture<>();
         CompletableFuture<String> stage = new CompletableFuture<>();
         AtomicInteger lookups = new AtomicInteger();
         ClientOptions options = new ClientOptions().endpoint("127.0.0.1:" + server.port());
@@ -225,13 +230,7 @@ final class JobClientTest {
             return failure -> {};
         });
         try (SynapClient client = SynapClient.connect(options);
-                Worker _ = client.jobs().worker(type).handleAsyncWithResult(job -> {
-                    // The report makes the history list the copy.
-                    job.report(1);
-                    reportedOnce.complete(true);
-                    return stage;
-                })) {
-            reportedOnce.join();
+                Worker _ = client.jobs().worker(type).handleAsyncWithResult(job -> stage)) {
             until(() -> lookups.get() >= 2 || stage.isDone());
             assertThat(stage).isNotDone();
 
@@ -258,15 +257,19 @@ final class JobClientTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void reportOrResultThatMeetsACancelIsNoFailure(boolean reports) {
+    @ValueSource(strings = {"report", "result", "transaction"})
+    void callThatMeetsACancelIsNoFailure(String call) {
         Jobs<String, String> jobs = declared(remote);
         CompletableFuture<String> started = new CompletableFuture<>();
         try (Worker _ = jobs.worker(type).listener(listener).handleWithResult(job -> {
             started.complete(job.id());
             jobs.blocking().cancel(job.id());
-            if (reports) {
+            if (call.equals("report")) {
                 job.report(50);
+            } else if (call.equals("transaction")) {
+                Transaction transaction = remote.transaction();
+                transaction.jobs().complete(job);
+                transaction.commitAndWait();
             }
             return "1";
         })) {
@@ -319,6 +322,165 @@ final class JobClientTest {
             }
             assertThat(stats().counts().published()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void startWithoutAKeyWhoseReplyIsLostIsExecutedOnce() throws IOException {
+        try (FaultProxy proxy = new FaultProxy(server.port());
+                SynapClient client = SynapClient.connect(proxy.endpoint())) {
+            Jobs<String, String> jobs = declared(client);
+            proxy.stall(FaultProxy.From.SERVER);
+            CompletableFuture<JobRun<String>> run = jobs.run(type, "{}").toCompletableFuture();
+            until(() -> stats().depth() == 1);
+            proxy.reset();
+            proxy.heal();
+
+            String id = run.join().id();
+            assertThat(jobs.blocking().scanRuns(type, RunScanFilter.all()))
+                    .extracting(JobRun::id)
+                    .containsExactly(id);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void optionsReachTheRunAndTheHandler(boolean embedded) {
+        Jobs<String, String> jobs = declared(client(embedded));
+        RunOptions options =
+                RunOptions.none().key("k").replace().priority(7).orderingKey("o").fairnessKey("acme");
+        Instant later = Instant.now().plus(Duration.ofDays(30));
+
+        assertThat(jobs.blocking().run(type, "1", options.runAt(later)).replaced())
+                .isFalse();
+        assertThat(jobs.blocking().run(type, "2", options.runAt(later)).replaced())
+                .isTrue();
+
+        JobRun<String> waiting = jobs.blocking().getRunWithPayload(type + ":k");
+        assertThat(waiting.payload(Codec.text())).contains("2");
+        assertThat(waiting.waitingReason()).contains(WaitingReason.DELAY);
+        assertThat(waiting.runAt().map(Instant::toEpochMilli)).contains(later.toEpochMilli());
+        assertThat(waiting.priority()).hasValue(7);
+        assertThat(waiting.orderingKey()).contains("o");
+        assertThat(waiting.fairnessKey()).contains("acme");
+        try (Worker _ = jobs.worker(type)
+                .handleWithResult(job -> "\"%s %d %s %s\""
+                        .formatted(
+                                job.payload(),
+                                job.priority(),
+                                job.orderingKey().orElse(""),
+                                job.fairnessKey().orElse("")))) {
+            assertThat(jobs.blocking().runAndWait(type, "3", options, SOON).result())
+                    .contains("\"3 7 o acme\"");
+        }
+    }
+
+    @Test
+    void messageHasItsKeysWhenItIsStoredAndDelivered() {
+        var queues = remote.queues().blocking();
+        queues.create(type, QueueSettings.none().fairnessInFlightMax(2));
+        PublishOptions options = PublishOptions.none().messageKey("k").fairnessKey("acme");
+        queues.publish(type, "old", options);
+
+        assertThat(queues.publish(type, "ignored", options).duplicate()).isTrue();
+        assertThat(queues.publish(type, "new", options.replace().delayMax(SOON)).replaced())
+                .isTrue();
+
+        assertThat(queues.stats(type).settings().fairnessInFlightMax()).hasValue(2);
+        assertThat(queues.peekByKey(type, "k").message()).satisfies(stored -> {
+            assertThat(stored.messageKey()).contains("k");
+            assertThat(stored.fairnessKey()).contains("acme");
+            assertThat(stored.waitingReason()).contains(WaitingReason.NO_WORKER);
+        });
+        assertThat(queues.receive(type)).hasValueSatisfying(delivery -> {
+            assertThat(delivery.payload()).isEqualTo("new");
+            assertThat(delivery.messageKey()).contains("k");
+            assertThat(delivery.trusted()).isFalse();
+        });
+    }
+
+    @Test
+    void scanReadsAllPagesAndFilters() {
+        Jobs<String, String> jobs = declared(remote);
+        List<CompletableFuture<JobRun<String>>> started = IntStream.range(0, 450)
+                .mapToObj(i -> jobs.run(type, "{}", RunOptions.none().correlationId("c" + i % 3))
+                        .toCompletableFuture())
+                .toList();
+        List<String> ids = started.stream().map(each -> each.join().id()).toList();
+        jobs.blocking().cancel(ids.getFirst());
+
+        assertThat(jobs.blocking().scanRuns(type, RunScanFilter.all()).map(JobRun::id))
+                .containsExactlyInAnyOrderElementsOf(ids);
+        RunScanFilter filter = RunScanFilter.all().status(JobStatus.WAITING).correlationId("c0");
+        assertThat(jobs.blocking().scanRuns(type, filter)).hasSize(149);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void jobThatATransactionCompletesIsNotSettledAgain(boolean embedded) {
+        SynapClient client = client(embedded);
+        String tagged = "{" + type + "}ship";
+        String large = '"' + "x".repeat(300_000) + '"';
+        client.jobs().blocking().declareType(tagged, IMPATIENT);
+        Transaction start = client.transaction();
+        start.kv().set("{" + type + "}order", "paid");
+        CompletableFuture<JobRun<String>> started =
+                start.jobs().run(tagged, "{}").toCompletableFuture();
+        start.commitAndWait();
+
+        try (Worker _ = client.jobs().worker(tagged).listener(listener).handleWithResult(job -> {
+            Transaction end = client.transaction();
+            end.kv().increment("{" + type + "}shipped");
+            end.jobs().complete(job, large);
+            if (job.attempt() == 2) {
+                end.commitAndWait();
+            }
+            return "not JSON, and never sent";
+        })) {
+            assertThat(client.jobs().blocking().waitFor(started.join().id(), SOON).result())
+                    .contains(large);
+        }
+        assertThat(client.kv().blocking().get("{" + type + "}shipped")).contains("1");
+        // The first attempt has left its transaction uncommitted.
+        assertThat(reported).singleElement().isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void cancelledJobKeepsItsPlaceUntilItsHandlerEnds() {
+        BlockingJobs<String, String> jobs = remote.jobs().blocking();
+        jobs.declareType(type, JobTypeSettings.none().inFlightMax(1));
+        String slow = jobs.run(type, "1").id();
+        String next = jobs.run(type, "2").id();
+        CompletableFuture<Job<String>> started = new CompletableFuture<>();
+        CompletableFuture<String> end = new CompletableFuture<>();
+        try (Worker _ = remote.jobs()
+                .worker(type)
+                .concurrency(2)
+                .lease(Duration.ofHours(1))
+                .listener(listener)
+                .handleWithResult(job -> started.complete(job) ? end.join() : "2")) {
+            started.join();
+            jobs.cancel(slow);
+            until(started.join()::isCancelled);
+
+            assertThat(jobs.getRun(next).waitingReason()).contains(WaitingReason.IN_FLIGHT_LIMIT);
+            end.complete("1");
+            assertThat(jobs.waitFor(next, Duration.ofSeconds(20)).result()).contains("2");
+        }
+        assertThat(reported).isEmpty();
+    }
+
+    @Test
+    void purgeTellsTheHandlerLikeACancel() {
+        Jobs<String, String> jobs = declared(remote);
+        CompletableFuture<String> stage = new CompletableFuture<>();
+        try (Worker _ = jobs.worker(type).listener(listener).handleAsyncWithResult(job -> {
+            remote.queues().blocking().purge(Jobs.queueOf(type), PurgeScope.ALL);
+            return stage;
+        })) {
+            jobs.blocking().run(type, "{}");
+            until(stage::isCancelled);
+        }
+        assertThat(reported).isEmpty();
     }
 
     @Test

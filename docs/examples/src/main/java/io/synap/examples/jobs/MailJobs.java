@@ -45,7 +45,11 @@ public final class MailJobs {
      * @param key a mail with the same key is sent only once, even if this method is called again
      */
     public String send(String key, Mail mail) {
-        return jobs.blocking().run(TYPE, mail, RunOptions.none().key(key)).id();
+        // The recipients' domains take turns, so a newsletter to one of them does not delay the others.
+        String domain = mail.to().substring(Math.max(0, mail.to().indexOf('@')));
+        return jobs.blocking()
+                .run(TYPE, mail, RunOptions.none().key(key).fairnessKey(domain))
+                .id();
     }
 
     /** Delivers mails, eight at a time, until the worker is closed. */

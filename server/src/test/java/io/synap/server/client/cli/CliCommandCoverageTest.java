@@ -141,6 +141,7 @@ class CliCommandCoverageTest {
         jobs.cancel                  jobs cancel
         jobs.report                  jobs progress
         jobs.list_runs               jobs history
+        jobs.scan_runs               jobs scan
         jobs.get_run                 jobs status
         jobs.list_schedules          jobs schedules list
         jobs.create_schedule         jobs schedules create

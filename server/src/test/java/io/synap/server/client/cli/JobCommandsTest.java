@@ -2,8 +2,13 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.cli.output.TableColumns;
+import io.synap.client.job.Job;
 import io.synap.client.work.Worker;
 import io.synap.server.extension.LogServerFixture;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,6 +46,43 @@ final class JobCommandsTest {
         assertThat(run("jobs schedules create TYPE TYPE --cron @yearly --upsert --overlap skip"))
                 .isEqualTo("OK\n");
         assertThat(run("jobs schedules show TYPE")).containsPattern("overlap +skip\n");
+    }
+
+    @Test
+    void statusAndScanSayWhyAJobWaits() {
+        run("jobs create TYPE --handler worker --fairness-in-flight-max 2 --dedup-window 1h");
+        Instant time = Instant.now().plus(Duration.ofDays(30)).truncatedTo(ChronoUnit.MINUTES);
+        run("jobs run TYPE --once later --run-at " + time + " --fairness-key acme --priority 7 --payload [1]");
+        run("jobs run TYPE --once now");
+
+        assertThat(run("jobs show TYPE"))
+                .containsPattern("fairness_in_flight_max +2\n")
+                .containsPattern("dedup_window_ms +3600000\n");
+        assertThat(run("jobs status TYPE:later --with-payload"))
+                .contains("delay: it is delayed until " + TableColumns.timestamp(time.toEpochMilli()))
+                .containsPattern("priority +7\n")
+                .containsPattern("payload +\\[1]\n");
+        assertThat(run("jobs status TYPE:now")).contains("no_worker: no worker is connected");
+        assertThat(run("jobs status TYPE:now -o json")).contains("\"waiting_reason\":\"no_worker\"");
+        assertThat(run("jobs scan TYPE --status waiting"))
+                .containsPattern(":later +waiting +0 +acme +delay ")
+                .containsPattern(":now +waiting .*no_worker");
+        assertThat(run("jobs scan TYPE --limit 1")).contains("there may be more");
+        assertThat(run("jobs run TYPE --run-at soon")).contains("tomorrow 9:00").endsWith("[2]\n");
+    }
+
+    @Test
+    void replaceWorksWithAndWithoutAWaitOnATypeWithAHashTag() {
+        run("jobs create {shop}TYPE --handler worker");
+        run("jobs run {shop}TYPE --replace k --payload 1 --delay 1h");
+        assertThat(run("jobs run {shop}TYPE --replace k --payload 2 --delay 1h -o json"))
+                .contains("\"replaced\":true");
+        assertThat(run("queue stats {shop}TYPE --job-type")).containsPattern("delayed +1\n");
+
+        try (Worker _ = server.client().jobs().worker("{shop}" + type).handleWithResult(Job::payload)) {
+            assertThat(run("jobs run {shop}TYPE --replace k --payload 3 --wait 1m"))
+                    .isEqualTo("3\n");
+        }
     }
 
     @Test
