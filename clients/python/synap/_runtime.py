@@ -91,10 +91,6 @@ def nothing_to_await() -> Any:
     return None
 
 
-def current_task() -> object:
-    return threading.current_thread()
-
-
 def call_handler(
     handler: Handler[T], item: T, cancellation: threading.Event | None = None
 ) -> tuple[object, BaseException | None]:

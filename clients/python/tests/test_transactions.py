@@ -155,6 +155,21 @@ class WorkerTransactionTest(ClientTest):
         with self.client.queues.worker(self.name, handle, lease=3600):
             until(lambda: self.client.queues.stats(self.name)["dead_letters"] == 1)
 
+    def test_handler_postpones_its_message_after_an_abort(self) -> None:
+        queues = self.client.queues
+        queues.create(self.name, max_deliveries=1)
+        queues.publish(self.name, "job")
+
+        def handle(delivery: Delivery) -> None:
+            with suppress(TransactionAbortedError), self.client.transaction() as tx:
+                tx.queues.ack(delivery)
+                tx.require_present(self.name)
+            delivery.postpone(3600)
+
+        with self.assertNoLogs("synap"), queues.worker(self.name, handle):
+            until(lambda: (stats := queues.stats(self.name))["delayed"] or stats["dead_letters"])
+        self.assertEqual(queues.stats(self.name)["delayed"], 1)
+
     def prepare_group(self, events: int) -> None:
         self.client.rooms.create(self.name)
         self.client.rooms.publish_all(self.name, [NewEvent(each) for each in range(events)])
@@ -299,8 +314,18 @@ class ReturnedHandlerTest(ClientTest):
 
         self.run_blocking(TransactionAbortedError, finish)
 
-    def test_caught_abort_does_not_fail_the_attempt(self) -> None:
-        self.run_blocking(None, lambda tx, item: self.assertRaises(TransactionAbortedError, tx.commit))
+    def test_caught_abort_fails_the_attempt(self) -> None:
+        self.run_blocking(
+            TransactionAbortedError, lambda tx, item: self.assertRaises(TransactionAbortedError, tx.commit)
+        )
+
+    def test_later_transaction_settles_the_item_after_an_abort(self) -> None:
+        def finish(tx: Transaction, item: object) -> None:
+            self.assertRaises(TransactionAbortedError, tx.commit)
+            with self.client.transaction() as other:
+                settle(other, item)
+
+        self.run_blocking(None, finish)
 
     def test_discarded_transaction_does_not_matter_if_another_commits(self) -> None:
         def finish(tx: Transaction, item: object) -> None:
@@ -315,9 +340,9 @@ class ReturnedHandlerTest(ClientTest):
 
         self.run_asyncio(TransactionAbortedError, finish)
 
-    def test_asyncio_caught_abort_does_not_fail_the_attempt(self) -> None:
+    def test_asyncio_caught_abort_fails_the_attempt(self) -> None:
         async def finish(tx: AsyncTransaction) -> None:
             with suppress(TransactionAbortedError):
                 await tx.commit()
 
-        self.run_asyncio(None, finish)
+        self.run_asyncio(TransactionAbortedError, finish)

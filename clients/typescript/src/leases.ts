@@ -292,6 +292,8 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       return job.postponeMs === undefined ? (this.successOf?.(value) ?? ['ack']) : postponement(job.postponeMs);
     } catch (thrown) {
       if (thrown instanceof Postpone && this.#family === 'queue') return postponement(thrown.delayMs);
+      // A postponement also holds after a failed transaction.
+      if (job.postponeMs !== undefined && job.transactions?.state === 'returned') return postponement(job.postponeMs);
       if (this.held.get(latest.id) === job) this.failed(controller.signal.aborted ? thrown : handlerFailed(thrown));
       const error = messageOf(thrown)
         .slice(0, ERROR_CHARS_MAX)

@@ -5,7 +5,6 @@ import { SynapError, invalid, messageOf } from './errors.js';
 import type { RoomEvent } from './events.js';
 import { type Fields, camel } from './fields.js';
 import { Groups } from './groups.js';
-import { WatchedPromise } from './handler-transactions.js';
 import { Hashes } from './hashes.js';
 import { RawJson, stringifyJson } from './json.js';
 import { Kv } from './kv.js';
@@ -102,11 +101,9 @@ export class Transaction {
     const result = transaction.#run(build, call);
     const handlers = [...synap.workers]
       .flatMap((worker) => worker.handlersOf?.(transaction.#steps, transaction.#event) ?? [])
-      .filter((each) => each.isRunning);
-    if (handlers.length === 0) return result;
-    const watched = new WatchedPromise<Committed<R>>((resolve) => resolve(result));
-    for (const each of handlers) each.add(transaction.#results.promise, watched);
-    return watched;
+      .filter((each) => each.state === 'running');
+    for (const each of handlers) each.add(transaction.#results.promise, result);
+    return result;
   }
 
   /** Adds any command that can be a step. */

@@ -185,7 +185,22 @@ test.each<[string, boolean, Handling]>([
       await failure(step);
     },
   ],
-  ['has aborted, which the handler has caught', false, (...args) => failure(aborting(...args))],
+  [
+    'has aborted in an async function that the handler does not await',
+    true,
+    async (...args) => {
+      const aborted = gate();
+      const wrapper = async () => void (await aborting(...args));
+      void wrapper().catch(aborted.open);
+      await aborted.opened;
+    },
+  ],
+  ['has aborted, which the handler has caught', true, (...args) => failure(aborting(...args))],
+  [
+    'has aborted, and a later one has settled the item',
+    false,
+    (synap, settle) => aborting(synap, settle).catch(() => synap.transaction((tx) => [settle(tx)])),
+  ],
   [
     'is replaced by one that commits',
     false,
@@ -214,6 +229,21 @@ test.each<[string, boolean, Handling]>([
   await Promise.all(workers.map((each) => each.close()));
   expect(causes).toEqual(range(fails ? 3 : 0).map(() => 'TRANSACTION_ABORTED'));
   expect((await synap.queues.stats(group)).deadLetters).toBe(fails ? 1 : 0);
+});
+
+test('a handler postpones its message after its transaction has aborted', async () => {
+  const [synap, queue, errors] = [client(), name(), [] as SynapError[]];
+  await synap.queues.create(queue, { maxDeliveries: 1 });
+  await synap.queues.publish(queue, 'job');
+  const worker = synap.queues.worker(
+    queue,
+    (delivery) => aborting(synap, (tx) => tx.queues.ack(delivery)).catch(() => delivery.postpone(3_600_000)),
+    { onError: (error) => void errors.push(error) },
+  );
+  await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ ready: 0, inFlight: 0 });
+  await worker.close();
+  expect(await synap.queues.stats(queue)).toMatchObject({ delayed: 1, deadLetters: 0 });
+  expect(errors).toEqual([]);
 });
 
 test('a step keeps the arguments that it was given', async () => {

@@ -1,9 +1,7 @@
 """Makes the outcome of a handler call depend on the transactions that settle its item."""
 
-from typing import Any
-
 from .._values import T
-from ._runtime import AsyncCancellation, AsyncFlag, AsyncHandler, call_handler, current_task
+from ._runtime import AsyncCancellation, AsyncFlag, AsyncHandler, call_handler
 
 
 class AsyncOutcome:
@@ -13,11 +11,9 @@ class AsyncOutcome:
         self.is_sent = False
         self.ended = AsyncFlag()
         self.error: BaseException | None = None
-        self.task: object = None
-        """The thread or task in which the error is raised."""
 
     def end(self, error: BaseException | None) -> None:
-        self.error, self.task = error, current_task()
+        self.error = error
         self.ended.set()
 
 
@@ -26,7 +22,8 @@ class AsyncHandlerTransactions:
 
     def __init__(self) -> None:
         self._outcomes: list[AsyncOutcome] = []
-        self._handler_task: object = None
+        self.has_returned = False
+        """Whether the handler has ended without an exception."""
 
     def add(self, outcome: AsyncOutcome) -> None:
         self._outcomes.append(outcome)
@@ -35,16 +32,12 @@ class AsyncHandlerTransactions:
         self, handler: AsyncHandler[T], item: T, cancellation: AsyncCancellation | None = None
     ) -> tuple[object, BaseException | None]:
         """As `call_handler`. After the handler has returned, it waits for the commits in flight."""
-
-        def start(item: T) -> Any:
-            self._handler_task = current_task()
-            return handler(item)
-
-        result, failure = await call_handler(start, item, cancellation)
+        result, failure = await call_handler(handler, item, cancellation)
+        self.has_returned = failure is None
         return result, await self._failure() if failure is None and self._outcomes else failure
 
     async def _failure(self) -> BaseException | None:
-        """An error that was raised in the handler's own thread or task is none, because the handler has caught it."""
+        """The attempt fails unless a transaction is committed, even if the handler has caught their errors."""
         outcomes = self._outcomes.copy()
         started = [each for each in outcomes if each.is_sent or each.ended.is_set()]
         for each in started:
@@ -53,4 +46,4 @@ class AsyncHandlerTransactions:
             return None
         if outcomes[-1] not in started:
             return RuntimeError("the handler has returned without committing its transaction")
-        return next((each.error for each in started if each.task is not self._handler_task), None)
+        return outcomes[-1].error

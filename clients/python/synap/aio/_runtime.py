@@ -124,10 +124,6 @@ def check_handler(handler: Callable[..., object]) -> None:
         raise TypeError(f"a handler must be an async function, not {type(handler).__name__}")
 
 
-def current_task() -> object:
-    return asyncio.current_task()
-
-
 async def sleep(seconds: float) -> None:
     await asyncio.sleep(seconds)
 

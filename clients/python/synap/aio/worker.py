@@ -279,6 +279,8 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
         result, failure = await attempt.transactions.call(self._call_handler, attempt, attempt.cancellation)
         if isinstance(failure, Postpone) and "queue" in self._source:
             attempt.postponed, failure = failure, None
+        elif attempt.postponed and attempt.transactions.has_returned:
+            failure = None  # A postponement also holds after a failed transaction.
         if failure is not None and not attempt.cancellation.is_set():
             receipt = attempt.delivery.receipt
             log.error("the handler has failed on delivery %s of %s", receipt, self._name, exc_info=failure)

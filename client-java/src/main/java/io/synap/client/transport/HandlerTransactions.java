@@ -14,24 +14,24 @@ public final class HandlerTransactions {
 
     /**
      * Called when the handler has returned. Completes when the commits in flight have ended. Unless one of the
-     * transactions is committed, it fails if the last one was never sent, or with a failure that the handler has not
-     * caught.
+     * transactions is committed, it fails with the failure of the last one, even if the handler has caught that, or
+     * because the last one was never sent.
      */
     public synchronized CompletableFuture<Void> await() {
-        CompletableFuture<Void> uncaught = CompletableFuture.allOf(outcomes.stream()
-                .filter(each -> each.isSent() && !each.isFailureCaught())
-                .map(TransactionOutcome::ended)
-                .toArray(CompletableFuture[]::new));
-        boolean isLastUnsent =
-                !outcomes.isEmpty() && !outcomes.get(outcomes.size() - 1).isSent();
-        return uncaught.thenRun(() -> {
-                    if (isLastUnsent) {
-                        throw new IllegalStateException("the handler has returned without committing its transaction");
-                    }
-                })
-                .exceptionallyCompose(failure -> isCommitted()
-                        ? CompletableFuture.completedStage(null)
-                        : CompletableFuture.failedStage(failure));
+        if (outcomes.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        TransactionOutcome last = outcomes.get(outcomes.size() - 1);
+        CompletableFuture<Void> lastEnded = last.isSent()
+                ? last.ended()
+                : CompletableFuture.failedFuture(
+                        new IllegalStateException("the handler has returned without committing its transaction"));
+        return CompletableFuture.allOf(outcomes.stream()
+                        .filter(TransactionOutcome::isSent)
+                        .map(TransactionOutcome::ended)
+                        .toArray(CompletableFuture[]::new))
+                .handle((done, failure) -> isCommitted())
+                .thenCompose(committed -> committed ? CompletableFuture.completedStage(null) : lastEnded);
     }
 
     private synchronized boolean isCommitted() {

@@ -253,8 +253,9 @@ final class TransactionClientTest {
         IN_FLIGHT(true),
         FAILED_UNOBSERVED(true),
         NEVER_COMMITTED(true),
-        CAUGHT(false),
-        RECOVERED(false),
+        CAUGHT(true),
+        RECOVERED(true),
+        SETTLED_AFTERWARDS(false),
         REPLACED(false);
 
         private final boolean failsAttempt;
@@ -281,6 +282,12 @@ final class TransactionClientTest {
             case CAUGHT -> assertThat(failedCondition(aborting)).isPresent();
             case RECOVERED ->
                 Caller.await(aborting.commit().thenApply(done -> true).exceptionally(failure -> false));
+            case SETTLED_AFTERWARDS -> {
+                assertThat(failedCondition(aborting)).isPresent();
+                Transaction other = client.transaction();
+                settle.accept(other);
+                other.commitAndWait();
+            }
             case REPLACED -> {
                 Transaction other = client.transaction();
                 settle.accept(other);
@@ -291,7 +298,7 @@ final class TransactionClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void attemptFailsWithATransactionThatItsHandlerHasNotSeenFail(Handling handling) throws InterruptedException {
+    void attemptFailsUnlessOneOfItsTransactionsCommits(Handling handling) throws InterruptedException {
         String name = handling.name();
         String shared = name + ":shared";
         createGroup(name, 1);
