@@ -23,6 +23,8 @@ public enum CommandFamily {
     GROUP("stream", "@stream", PermissionDomain.STREAM),
     /** Queues, their messages and their dead letters. */
     QUEUE("queue", "@queue", PermissionDomain.QUEUE),
+    /** The runs of jobs. A job is a message in the queue of its type. */
+    JOB("queue", "", PermissionDomain.QUEUE),
     /** Pub/sub channels, which store nothing. */
     PUBSUB("pubsub", "@pubsub", PermissionDomain.PUBSUB),
     /** The members of a room. */

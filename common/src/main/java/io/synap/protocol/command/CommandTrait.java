@@ -12,7 +12,7 @@ public enum CommandTrait {
     SECRETS,
     /** The command can block for a message, an event or long work. */
     WAITS,
-    /** An extension command that waits only if its {@code wait_ms} is positive. Otherwise it is an ordinary read or write. */
+    /** A command that waits only if its {@code wait_ms} is positive. Otherwise it is an ordinary read or write. */
     WAITS_ON_REQUEST,
     /** The command can change data and return it, so it is executed only while there is memory for replies. */
     RETURNS_DATA,

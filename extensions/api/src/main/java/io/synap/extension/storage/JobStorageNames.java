@@ -23,6 +23,9 @@ public final class JobStorageNames {
     /** The prefix of the queue of a type with a hash tag. It has no tag itself, so the type's tag selects the shard. */
     public static final String TAGGED_PREFIX = "synap-jobs:";
 
+    /** The start of the reserved names under {@link #TAGGED_PREFIX}. Other queues with that prefix are ordinary ones. */
+    public static final String TAGGED_QUEUE_START = TAGGED_PREFIX + "{";
+
     /** The handler name of job types that the server delivers by HTTP POST. */
     public static final String WEBHOOK = "webhook";
 

@@ -22,29 +22,29 @@ import org.jspecify.annotations.Nullable;
 public final class InternalQueues {
     private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(UTF_8);
     private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(UTF_8);
+    private static final byte[] TAGGED_JOB_QUEUE_PREFIX = JobStorageNames.TAGGED_QUEUE_START.getBytes(UTF_8);
     private static final Bytes JOB_ROOM = Bytes.utf8(JobStorageNames.ROOM);
     private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(ExtensionStorageFlag.BUILT_IN_QUEUE);
 
     private InternalQueues() {}
 
     public static boolean isInternal(byte[] name) {
-        return name.length >= INTERNAL_PREFIX.length
-                && Arrays.equals(name, 0, INTERNAL_PREFIX.length, INTERNAL_PREFIX, 0, INTERNAL_PREFIX.length);
+        return startsWith(name, INTERNAL_PREFIX) || startsWith(name, TAGGED_JOB_QUEUE_PREFIX);
+    }
+
+    private static boolean startsWith(byte[] name, byte[] prefix) {
+        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     /** The job type of a user to which the queue belongs; null for other queues, and for those of built-in types. */
     public static @Nullable String userJobType(byte[] queue) {
         String name = new String(queue, UTF_8);
-        return name.startsWith(JobStorageNames.PREFIX)
-                        && name.length() > JobStorageNames.PREFIX.length()
-                        && !BUILT_IN_QUEUES.contains(name)
-                ? name.substring(JobStorageNames.PREFIX.length())
-                : null;
+        return BUILT_IN_QUEUES.contains(name) ? null : JobStorageNames.typeOfQueue(name);
     }
 
     /**
      * Whether the queue belongs to a built-in or webhook job type. The stored job type decides, so the result is
-     * correct even before log analysis has started. Job types are stored in the same shard as their queues.
+     * correct even before the extension has started. These types are stored in the same shard as their queues.
      */
     public static boolean hasServerJobs(ShardAccessor access, NativeRange queue) {
         if (queue.length() <= JOB_QUEUE_PREFIX.length
@@ -55,6 +55,11 @@ public final class InternalQueues {
         return BUILT_IN_QUEUES.contains(name)
                 || JobStorageNames.isWebhook(
                         name.substring(JOB_QUEUE_PREFIX.length), key -> eventData(access, queue, key));
+    }
+
+    /** Whether a type without a hash tag is stored. Its queue is in the shard of the job types. */
+    public static boolean hasStoredType(ShardAccessor access, NativeRange queue, String type) {
+        return !eventData(access, queue, "type/" + type).isEmpty();
     }
 
     /**

@@ -35,6 +35,7 @@ public record CommandMetricLabels(
                     BITMAP,
                     HYPERLOGLOG,
                     SCRIPT,
+                    JOB,
                     PUBSUB,
                     PRESENCE,
                     LOGS,

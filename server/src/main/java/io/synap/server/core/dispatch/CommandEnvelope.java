@@ -104,7 +104,9 @@ public final class CommandEnvelope {
      */
     public static FieldSchema payloadSchema(CommandSpec command) {
         FieldSchema schema = command.argumentsNotInPath("");
-        if (command.family() == CommandFamily.LOGS || command.has(CommandTrait.REPORTS_COMPLETION)) {
+        if (command.family() == CommandFamily.LOGS
+                || command.family() == CommandFamily.JOB
+                || command.has(CommandTrait.REPORTS_COMPLETION)) {
             schema = schema.and(REQUESTER);
         }
         return command.writes() || command.permission() == Permission.READ

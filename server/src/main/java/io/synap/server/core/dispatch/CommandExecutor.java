@@ -51,6 +51,7 @@ public final class CommandExecutor {
     private final DataNode node;
     private final AccessControl accessControl;
     private final EventExecutor timers;
+    private final Executor loop;
     private final ShardAccessor access;
     private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
@@ -77,6 +78,7 @@ public final class CommandExecutor {
         this.node = node;
         this.accessControl = accessControl;
         this.timers = timers;
+        this.loop = loop;
         access = node.newAccessor();
         access.bindToEventLoop(loop);
         commitBarrier = new CommitBarrier(node, loop);
@@ -286,6 +288,11 @@ public final class CommandExecutor {
 
     public EventExecutor timers() {
         return timers;
+    }
+
+    /** Runs tasks of other threads on the event loop. */
+    public Executor loop() {
+        return loop;
     }
 
     public ClusterScheduler scheduler() {

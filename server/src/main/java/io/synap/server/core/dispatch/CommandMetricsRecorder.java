@@ -70,8 +70,9 @@ public final class CommandMetricsRecorder {
                 || !command.isCallableByName()
                 || command.family() == CommandFamily.PUBSUB
                 || command.family() == CommandFamily.SERVER
+                || command.family() == CommandFamily.JOB
                 || command.family() == CommandFamily.LOGS) {
-            // Routes without a named command are counted by route; pub/sub and log analysis count for themselves.
+            // Routes without a named command are counted by route; pub/sub, jobs and logs count for themselves.
             return (status, nanos, subject, span) -> {};
         }
         CommandMetricLabels labels = CommandMetricLabels.of(command);

@@ -167,7 +167,10 @@ public final class ReplyScheduler {
             access.bindSession(null);
             access.bindEffects(null);
         }
-        if (!reply.isDeferred()) {
+        if (reply.isDeferred()) {
+            // The handler may have written before it began to wait, and the log writer must learn of that.
+            endSlice();
+        } else {
             sendWhenDurable(reply);
         }
     }

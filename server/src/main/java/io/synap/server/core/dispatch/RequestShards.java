@@ -2,6 +2,8 @@ package io.synap.server.core.dispatch;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
+import io.synap.extension.command.JobRunFields;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.command.CommandFamily;
@@ -45,6 +47,7 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
     public static boolean mayReadNames(CommandSpec command) {
         return declaresNames(command)
                 || command.family() == CommandFamily.SCRIPT
+                || command.family() == CommandFamily.JOB
                 || command.name().startsWith("redis.call")
                 || command.name().equals("transaction.run");
     }
@@ -77,6 +80,10 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
         if (command.family() == CommandFamily.SCRIPT) {
             return ofScript(payload.find("keys"), topology);
         }
+        if (command.family() == CommandFamily.JOB) {
+            // The payload of a REST request lacks the names in its path.
+            return payload.has(JobRunFields.TYPE) || payload.has(JobRunFields.ID) ? ofJob(payload) : UNKNOWN;
+        }
         if (!declaresNames(command)) {
             boolean mayUseAnyName = switch (command.domain()) {
                 case KV, QUEUE -> true;
@@ -92,6 +99,20 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
             }
         }
         return shards;
+    }
+
+    /**
+     * The shard of a job command's queue, which follows from its type or its id. An id without a type belongs to the
+     * shard of the job types, and so does a malformed request, whose handler refuses it.
+     */
+    public static RequestShards ofJob(JsonObjectReader payload) {
+        String type = payload.displayText(JobRunFields.TYPE.name());
+        String id = payload.displayText(JobRunFields.ID.name());
+        if (type == null && id != null) {
+            type = JobStorageNames.typeOfId(id);
+        }
+        String queue = JobStorageNames.queueOf(type == null ? "" : type);
+        return ofName(queue.getBytes(StandardCharsets.UTF_8), PermissionDomain.QUEUE);
     }
 
     private static RequestShards ofTransaction(JsonObjectReader payload, ShardGroupTopology topology) {

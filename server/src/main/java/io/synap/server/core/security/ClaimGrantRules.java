@@ -3,6 +3,7 @@ package io.synap.server.core.security;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -103,7 +104,8 @@ public final class ClaimGrantRules {
 
     /** Whether a grant names the server's internal rooms or queues. Only a rule may do that, not a claim. */
     private static boolean isInternal(PermissionGrant grant) {
-        return grant.pattern().replace("\\", "").startsWith(ReservedNames.PREFIX);
+        String pattern = grant.pattern().replace("\\", "");
+        return pattern.startsWith(ReservedNames.PREFIX) || pattern.startsWith(JobStorageNames.TAGGED_PREFIX);
     }
 
     /** Returns a resource for each combination of the values of the template's claims. */

@@ -67,6 +67,9 @@ public final class EffectivePermissions {
 
     private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
+    private static final byte[] TAGGED_JOB_QUEUE_PREFIX =
+            JobStorageNames.TAGGED_QUEUE_START.getBytes(StandardCharsets.UTF_8);
+
     private static final int DOMAIN_COUNT = PermissionDomain.values().length;
     private static final int PERMISSION_COUNT = Permission.values().length;
     private static final int NAME_SHOWN_MAX = 128;
@@ -265,7 +268,8 @@ public final class EffectivePermissions {
 
     /** {@link ClaimGrantRules} ensures that no claim supplies the prefix. */
     private static boolean hasReservedPrefix(PermissionGrant grant) {
-        return grant.pattern().startsWith(ReservedNames.PREFIX);
+        return grant.pattern().startsWith(ReservedNames.PREFIX)
+                || grant.pattern().startsWith(JobStorageNames.TAGGED_PREFIX);
     }
 
     /** Whether a part of the pattern is chosen by a user or an identity provider, and not by the grant's author. */
@@ -329,7 +333,8 @@ public final class EffectivePermissions {
         if (applicableGuard != null && applicableGuard.excludes(domain, permission, name, length)) {
             return false;
         }
-        boolean isInternal = hasInternalNames(domain) && startsWith(name, length, INTERNAL_PREFIX);
+        boolean isInternal = (hasInternalNames(domain) && startsWith(name, length, INTERNAL_PREFIX))
+                || (domain == PermissionDomain.QUEUE && startsWith(name, length, TAGGED_JOB_QUEUE_PREFIX));
         for (Glob pattern : isInternal ? internalPatterns[index] : patterns[index]) {
             if (pattern.matches(name, length)) {
                 return upperBound == null || upperBound.allows(domain, permission, name, length);

@@ -2,6 +2,7 @@ package io.synap.server.data.transaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
@@ -75,7 +76,7 @@ final class TransactionPlanner {
                 .resolve(spec, payload)
                 .orElseGet(() -> new RedisStep(spec, names(spec, payload), /* usesUnnamedKeys= */ false));
         authorize(resolved.effective(), resolved.keys(), isFirstAccessCheck);
-        long shards = 0;
+        long shards = spec.family() == CommandFamily.JOB ? RequestShards.ofJob(payload).mask() : 0;
         // A channel has no shard, and the shards of a topic depend on its partition count.
         if (!takes(spec, ResourceKind.TOPIC) && !takes(spec, ResourceKind.CHANNEL)) {
             for (byte[] name : resolved.keys()) {

@@ -5,12 +5,14 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.RequestEffects;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -50,6 +52,16 @@ record TransactionStepCall(
     @Override
     public @Nullable String traceparent() {
         return transactionCall.traceparent();
+    }
+
+    @Override
+    public List<String> requestHeaders(String name) {
+        return transactionCall.requestHeaders(name);
+    }
+
+    @Override
+    public OperationRequester requester() {
+        return CommandEnvelope.requesterFromArguments(payload, transactionCall.requester());
     }
 
     @Override

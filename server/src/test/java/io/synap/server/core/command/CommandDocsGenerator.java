@@ -21,6 +21,7 @@ import java.util.TreeMap;
 
 /** Renders command descriptors as Markdown. An instance writes one page, and is confined to one thread. */
 final class CommandDocsGenerator {
+    private static final Page JOB_PAGE = new Page("Job", "guides/jobs.md");
     private static final String NOTICE = "<!-- Generated from the command descriptors by"
             + " './synap test CommandDocsGeneratorTest -Dsynap.regenerate=true'. -->\n\n";
     private static final List<String> DISPATCHERS = List.of("server.call", "server.connect", "server.mcp");
@@ -74,7 +75,7 @@ final class CommandDocsGenerator {
     /** Extensions and administration share families, so the prefix of a name takes precedence. */
     private static Page pageOf(CommandSpec command) {
         return switch (command.name().replaceFirst("\\..*", "")) {
-            case "jobs" -> new Page("Job", "guides/jobs.md");
+            case "jobs" -> JOB_PAGE;
             case "monitor", "replay", "trace" -> new Page("API monitoring", "guides/api-monitoring/README.md");
             case "benchmark" -> new Page("Benchmark", "operations/performance.md#built-in-benchmark");
             case "auth", "apikey", "user", "role" -> new Page("Account", "operations/security.md");
@@ -99,6 +100,7 @@ final class CommandDocsGenerator {
             case TOPIC -> new Page("Topic", "guides/topics.md");
             case GROUP -> new Page("Exclusive group", "guides/consumer-groups.md");
             case QUEUE -> new Page("Queue", "guides/queues.md");
+            case JOB -> JOB_PAGE;
             case PUBSUB -> new Page("Pub/sub", "guides/pubsub.md");
             case PRESENCE -> new Page("Presence", "guides/streams.md#presence");
             case LOGS -> new Page("Log", "guides/logs/README.md");
