@@ -4,6 +4,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.PagePool;
+import io.synap.engine.queue.QueueListener;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.state.ShardImage;
@@ -115,6 +116,18 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
             shard.lock();
             try {
                 shard.setReadinessListener(listener);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    /** Sets the only listener for the ends of keyed queue messages. */
+    public void setQueueListener(QueueListener listener) {
+        for (Shard shard : shards) {
+            shard.lock();
+            try {
+                shard.queues().setListener(shard.index(), listener);
             } finally {
                 shard.unlock();
             }

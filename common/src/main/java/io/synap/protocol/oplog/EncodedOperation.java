@@ -56,7 +56,10 @@ public final class EncodedOperation {
      * existing type, such as one with a new flag, must be recognized here.
      */
     public static int featureLevel(long operation) {
-        return OperationType.featureLevel(type(operation));
+        byte type = type(operation);
+        boolean isExtended = hasFlag(operation, OperationFlags.EXTENDED)
+                || (type == OperationType.QUEUE_CONFIGURE && QueueOperationCodec.hasExtendedSetting(operation));
+        return isExtended ? OperationType.FEATURE_LEVEL_MESSAGE_KEYS : OperationType.featureLevel(type);
     }
 
     /** Whether the operation is a SKIP whose argument is an {@linkplain Incarnations incarnation}. */
@@ -86,6 +89,10 @@ public final class EncodedOperation {
 
     public static boolean hasFlag(long operation, int flag) {
         return (flags(operation) & flag) != 0;
+    }
+
+    static void addFlag(long operation, int flag) {
+        RawMemory.putShort(operation + FLAGS_OFFSET, (short) (flags(operation) | flag));
     }
 
     public static int keyLength(long operation) {

@@ -43,6 +43,13 @@ public final class OperationBodyReader {
         return RawMemory.getInt(advance(4));
     }
 
+    /** Returns the next i32, which stays the next field. */
+    int peekInt() {
+        int value = getInt();
+        position -= Integer.BYTES;
+        return value;
+    }
+
     public long getLong() {
         return RawMemory.getLong(advance(8));
     }
@@ -72,6 +79,12 @@ public final class OperationBodyReader {
     public byte[] getByteArray() {
         long address = nextBytesAddress();
         return RawMemory.toArray(address, lastBytesLength);
+    }
+
+    /** A copy of the next bytes, which have a u16 length. */
+    Bytes getShortBytes() {
+        long address = nextShortBytesAddress();
+        return Bytes.of(RawMemory.toArray(address, lastBytesLength));
     }
 
     /** Skips this many bytes. */

@@ -32,5 +32,11 @@ public final class OperationFlags {
      */
     public static final int OVERSHOOTS = 1 << 11;
 
+    /**
+     * The form of a queue operation that needs feature level 10. QUEUE_PUBLISH: a message has a
+     * {@link QueueMessageExtension}. QUEUE_ACK: it has a result. QUEUE_EXTEND: it sets an annotation instead of the lease.
+     */
+    public static final int EXTENDED = 1 << 12;
+
     private OperationFlags() {}
 }

@@ -79,6 +79,10 @@ public final class OperationType {
     public static final byte QUEUE_END_REDRIVE = 27;
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
+    /** Give a message key to an existing message or dead letter. */
+    public static final byte QUEUE_ADOPT = 29;
+    /** Store the outcome of a message that no longer exists. */
+    public static final byte QUEUE_STORE_OUTCOME = 30;
 
     /** Cache the reply to a request of an idempotency session, see {@link ShardControlOperation.CacheReply}. */
     public static final byte REMEMBER = 31;
@@ -191,7 +195,7 @@ public final class OperationType {
     public static final byte IMAGE_FIRST = 80;
     /** A queue with its settings and counts. */
     public static final byte QUEUE_IMAGE = 80;
-    /** A message of a queue, dead letters included. */
+    /** A message of a queue, dead letters and outcomes included. */
     public static final byte QUEUE_MESSAGE_IMAGE = 81;
     /** A deduplication id that a queue remembers. */
     public static final byte QUEUE_DEDUP_IMAGE = 82;
@@ -237,8 +241,11 @@ public final class OperationType {
     /** The {@linkplain Incarnations incarnation} of a recovered shard. */
     public static final byte INCARNATION_ITEM = 127;
 
-    /** The lowest feature level at which this release writes. Every release that has it knows all types above. */
+    /** The lowest feature level at which this release writes. */
     public static final int FEATURE_LEVEL_MIN = 9;
+
+    /** The feature level of message keys, outcomes and fairness keys. */
+    static final int FEATURE_LEVEL_MESSAGE_KEYS = 10;
 
     private OperationType() {}
 
@@ -259,8 +266,9 @@ public final class OperationType {
     /** The feature level from which an operation may be written. */
     static int featureLevel(byte type) {
         return switch (type) {
+            case QUEUE_ADOPT, QUEUE_STORE_OUTCOME -> FEATURE_LEVEL_MESSAGE_KEYS;
             // No release has these types, so an operation that takes one needs the next level.
-            case 29, 30, 78, 79 -> FEATURE_LEVEL_MIN + 1;
+            case 78, 79 -> FEATURE_LEVEL_MIN + 1;
             default -> FEATURE_LEVEL_MIN;
         };
     }
@@ -282,7 +290,7 @@ public final class OperationType {
 
     /** Whether it is an operation on a queue. */
     public static boolean isQueueOperation(byte type) {
-        return type >= QUEUE_FIRST && type <= QUEUE_REMOVE;
+        return type >= QUEUE_FIRST && type <= QUEUE_STORE_OUTCOME;
     }
 
     /** Whether it belongs to queues: an operation or an item of an image. */

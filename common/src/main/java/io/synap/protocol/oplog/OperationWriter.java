@@ -64,6 +64,12 @@ public final class OperationWriter {
         return this;
     }
 
+    /** Sets a flag that adds no field to the header of the operation. */
+    OperationWriter addFlag(int flag) {
+        EncodedOperation.addFlag(baseAddress, flag);
+        return this;
+    }
+
     public OperationWriter putByte(int value) {
         RawMemory.putByte(reserve(1), (byte) value);
         usedBytes++;

@@ -92,7 +92,30 @@ public sealed interface QueueOperation extends Operation {
             int maxDeliveries,
             Bytes dedupId,
             Bytes orderingKey,
-            List<Header> headers) {}
+            List<Header> headers,
+            QueueMessageExtension extension) {
+        /** A message without an extension. */
+        public Message(
+                Bytes payload,
+                int priority,
+                long delayMillis,
+                long ttlMillis,
+                int maxDeliveries,
+                Bytes dedupId,
+                Bytes orderingKey,
+                List<Header> headers) {
+            this(
+                    payload,
+                    priority,
+                    delayMillis,
+                    ttlMillis,
+                    maxDeliveries,
+                    dedupId,
+                    orderingKey,
+                    headers,
+                    QueueMessageExtension.NONE);
+        }
+    }
 
     /** Creates a queue or changes some of its settings. */
     record Configure(Bytes queue, ConfigureMode mode, Map<QueueSetting, Long> changes) implements QueueOperation {}
@@ -114,6 +137,61 @@ public sealed interface QueueOperation extends Operation {
             implements QueueOperation {}
 
     record Ack(Bytes queue, List<Receipt> receipts) implements QueueOperation {}
+
+    /**
+     * Acks one message, and gives its outcome a result.
+     *
+     * @param annotation replaces the message's annotation, unless it is empty
+     */
+    record Complete(Bytes queue, Receipt receipt, Bytes annotation, Bytes result) implements QueueOperation {
+        public Complete {
+            QueueMessageExtension.checkLength(annotation, QueueMessageExtension.ANNOTATION_BYTES_MAX);
+        }
+    }
+
+    /** Replaces the annotation of a leased message with a key. The next delivery clears it. */
+    record Annotate(Bytes queue, Receipt receipt, Bytes annotation) implements QueueOperation {
+        public Annotate {
+            QueueMessageExtension.checkLength(annotation, QueueMessageExtension.ANNOTATION_BYTES_MAX);
+        }
+    }
+
+    /**
+     * Gives an unused key to a message or dead letter without one. It keeps its id, its state and its receipt.
+     *
+     * @param deliveredMillis the time of its last delivery, in milliseconds since 1970; 0 for none
+     */
+    record Adopt(Bytes queue, long id, Bytes key, boolean trusted, Bytes origin, Bytes annotation, long deliveredMillis)
+            implements QueueOperation {
+        public Adopt {
+            QueueMessageExtension.checkKeyed(key, origin, annotation);
+        }
+    }
+
+    /**
+     * Stores an outcome for an unused key. Its times are in milliseconds since 1970.
+     *
+     * @param messageId 0 for none; an id that the queue has not assigned yet is stored as 0
+     */
+    record StoreOutcome(
+            Bytes queue,
+            Bytes key,
+            QueueOutcomeStatus status,
+            long messageId,
+            int deliveries,
+            long publishedMillis,
+            long deliveredMillis,
+            long endedMillis,
+            Bytes error,
+            List<Header> headers,
+            Bytes origin,
+            Bytes annotation,
+            Bytes result)
+            implements QueueOperation {
+        public StoreOutcome {
+            QueueMessageExtension.checkKeyed(key, origin, annotation);
+        }
+    }
 
     /** Nacks messages. The delay may be {@link QueueOperationCodec#BACKOFF} or another special value from there. */
     record Nack(Bytes queue, long delayMillis, Bytes error, List<Receipt> receipts) implements QueueOperation {}
@@ -153,7 +231,7 @@ public sealed interface QueueOperation extends Operation {
     record EndRedrive(Bytes queue) implements QueueOperation {}
 
     /**
-     * Removes messages.
+     * Removes messages. For a message with a key, that is a cancellation.
      *
      * @param onlyDead whether only dead letters are removed, and others count as not found; else messages are removed
      * whatever their state

@@ -19,21 +19,27 @@ import java.util.Map;
  * QUEUE_DELETE         nothing
  * QUEUE_PURGE          u8 scope and {@link #CLEARS_DEDUP_IDS}
  * QUEUE_PUBLISH        for each message: u8 {@link #HAS_PRIORITY flags}, then the fields of the set flags in
- *                      the order of their bits, bytes payload
+ *                      the order of their bits, an optional {@link QueueMessageExtension}, bytes payload
  * QUEUE_RECEIVE        u8 1 for no ack else 0, i32 maximum number of messages, i64 lease, bytes consumer
  * QUEUE_ACK            receipts: for each i64 id, i32 delivery
+ *                      with {@link OperationFlags#EXTENDED}: one receipt, short bytes annotation, bytes result
  * QUEUE_NACK           i64 delay, bytes error, receipts
  * QUEUE_REJECT         bytes error, receipts
  * QUEUE_EXTEND         i64 lease, receipts
+ *                      with {@link OperationFlags#EXTENDED}: one receipt, short bytes annotation
  * QUEUE_REDRIVE        for each message: i64 id, and {@link #WITHOUT_TTL} or {@link #PROMOTES}
  * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_CONCURRENTLY}, bytes error, i64 died from, i64 died before,
  *                      i64 maximum number of messages, i32 per second
  * QUEUE_END_REDRIVE    nothing
  * QUEUE_REMOVE         u8 1 if only dead letters else 0, and {@link #CLEARS_DEDUP_IDS}; for each message: i64 id
+ * QUEUE_ADOPT          i64 id, u8 1 if trusted else 0, keyed fields
+ * QUEUE_STORE_OUTCOME  u8 status, i64 id, i32 deliveries, i64 published, i64 ended, keyed fields, bytes error,
+ *                      headers, bytes result
  * </pre>
  *
  * Bytes are a u32 length and the bytes. Headers are bytes that hold for each header: u16 length and name,
- * u16 length and value.
+ * u16 length and value. Short bytes have a u16 length. The keyed fields are the i64 time of the last delivery, and the
+ * short bytes key, origin and annotation.
  */
 public final class QueueOperationCodec {
     /** A u8 code and an i64 value. */
@@ -125,6 +131,18 @@ public final class QueueOperationCodec {
                 && (RawMemory.getLong(EncodedOperation.valueAddress(operation)) & PROMOTES) != 0;
     }
 
+    /** Whether the QUEUE_CONFIGURE at this native address has an {@linkplain QueueSetting#isExtended extended} setting. */
+    static boolean hasExtendedSetting(long operation) {
+        long body = EncodedOperation.valueAddress(operation);
+        for (int offset = 1; offset < EncodedOperation.valueLength(operation); offset += SETTING_BYTES) {
+            QueueSetting setting = QueueSetting.ofCode(RawMemory.getUnsignedByte(body + offset));
+            if (setting != null && setting.isExtended()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The maximum length of the body and the name. */
     static int encodedLengthMax(QueueOperation operation) {
         return operation.queue().length()
@@ -150,27 +168,56 @@ public final class QueueOperationCodec {
                     case QueueOperation.Promote promote -> 8 * promote.ids().size();
                     case QueueOperation.BeginRedrive begin -> begin.error().length();
                     case QueueOperation.Remove remove -> 8 * remove.ids().size();
+                    case QueueOperation.Complete complete ->
+                        complete.annotation().length() + complete.result().length();
+                    case QueueOperation.Annotate annotate ->
+                        annotate.annotation().length();
+                    case QueueOperation.Adopt adopt ->
+                        adopt.key().length()
+                                + adopt.origin().length()
+                                + adopt.annotation().length();
+                    case QueueOperation.StoreOutcome store -> variableLength(store);
                     case QueueOperation.Delete ignored -> 0;
                     case QueueOperation.Purge ignored -> 0;
                     case QueueOperation.EndRedrive ignored -> 0;
                 };
     }
 
-    private static int encodedLengthMax(Message message) {
-        int headers = 0;
-        for (Header header : message.headers()) {
-            headers += 4 + header.name().length() + header.value().length();
+    private static int variableLength(QueueOperation.StoreOutcome store) {
+        return store.key().length()
+                + store.origin().length()
+                + store.annotation().length()
+                + store.error().length()
+                + encodedLength(store.headers())
+                + store.result().length();
+    }
+
+    private static int encodedLength(List<Header> headers) {
+        int length = 0;
+        for (Header header : headers) {
+            length += 4 + header.name().length() + header.value().length();
         }
+        return length;
+    }
+
+    private static int encodedLengthMax(Message message) {
         return FIXED_BYTES_MAX
                 + message.payload().length()
                 + message.dedupId().length()
                 + message.orderingKey().length()
-                + headers;
+                + encodedLength(message.headers())
+                + message.extension().encodedLengthMax();
     }
 
     /** Writes the canonical form at an address and returns its length in bytes. */
     static int encode(QueueOperation operation, long target) {
         OperationWriter writer = new OperationWriter();
+        var _ = write(operation, writer);
+        return writer.copyTo(target);
+    }
+
+    /** Writes the canonical form, and returns its address, which is valid until the writer begins another operation. */
+    public static long write(QueueOperation operation, OperationWriter writer) {
         writer.begin(type(operation), operation.queue());
         switch (operation) {
             case QueueOperation.Configure configure -> {
@@ -205,11 +252,46 @@ public final class QueueOperationCodec {
                 writer.putByte((remove.onlyDead() ? 1 : 0) | CLEARS_DEDUP_IDS);
                 remove.ids().forEach(writer::putLong);
             }
+            case QueueOperation.Complete complete ->
+                putAnnotation(writer, complete.receipt(), complete.annotation()).putBytes(complete.result());
+            case QueueOperation.Annotate annotate -> putAnnotation(writer, annotate.receipt(), annotate.annotation());
+            case QueueOperation.Adopt adopt -> putAdopt(writer, adopt);
+            case QueueOperation.StoreOutcome store -> putStoreOutcome(writer, store);
             case QueueOperation.Delete ignored -> {}
             case QueueOperation.EndRedrive ignored -> {}
         }
-        var _ = writer.end();
-        return writer.copyTo(target);
+        return writer.end();
+    }
+
+    private static OperationWriter putAnnotation(OperationWriter writer, Receipt receipt, Bytes annotation) {
+        return writer.addFlag(OperationFlags.EXTENDED)
+                .putLong(receipt.id())
+                .putInt(receipt.delivery())
+                .putShortBytes(annotation);
+    }
+
+    private static void putAdopt(OperationWriter writer, QueueOperation.Adopt adopt) {
+        writer.putLong(adopt.id())
+                .putByte(adopt.trusted() ? 1 : 0)
+                .putLong(adopt.deliveredMillis())
+                .putShortBytes(adopt.key())
+                .putShortBytes(adopt.origin())
+                .putShortBytes(adopt.annotation());
+    }
+
+    private static void putStoreOutcome(OperationWriter writer, QueueOperation.StoreOutcome store) {
+        writer.putByte(store.status().code())
+                .putLong(store.messageId())
+                .putInt(store.deliveries())
+                .putLong(store.publishedMillis())
+                .putLong(store.endedMillis())
+                .putLong(store.deliveredMillis())
+                .putShortBytes(store.key())
+                .putShortBytes(store.origin())
+                .putShortBytes(store.annotation())
+                .putBytes(store.error());
+        putHeaders(writer, store.headers());
+        writer.putBytes(store.result());
     }
 
     private static byte type(QueueOperation operation) {
@@ -228,6 +310,10 @@ public final class QueueOperationCodec {
             case QueueOperation.BeginRedrive ignored -> OperationType.QUEUE_BEGIN_REDRIVE;
             case QueueOperation.EndRedrive ignored -> OperationType.QUEUE_END_REDRIVE;
             case QueueOperation.Remove ignored -> OperationType.QUEUE_REMOVE;
+            case QueueOperation.Complete ignored -> OperationType.QUEUE_ACK;
+            case QueueOperation.Annotate ignored -> OperationType.QUEUE_EXTEND;
+            case QueueOperation.Adopt ignored -> OperationType.QUEUE_ADOPT;
+            case QueueOperation.StoreOutcome ignored -> OperationType.QUEUE_STORE_OUTCOME;
         };
     }
 
@@ -266,6 +352,7 @@ public final class QueueOperationCodec {
         if ((flags & HAS_HEADERS) != 0) {
             putHeaders(writer, message.headers());
         }
+        message.extension().writeTo(writer);
         writer.putBytes(message.payload());
     }
 
@@ -283,6 +370,7 @@ public final class QueueOperationCodec {
         Bytes queue = Bytes.of(
                 RawMemory.toArray(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().wrap(operation);
+        boolean isExtended = EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_CONFIGURE ->
                 new QueueOperation.Configure(queue, ConfigureMode.ofCode(body.getByte()), readSettings(body));
@@ -295,11 +383,17 @@ public final class QueueOperationCodec {
                 long lease = body.getLong();
                 yield new QueueOperation.Receive(queue, readBytes(body), messagesMax, lease, noAck);
             }
-            case OperationType.QUEUE_ACK -> new QueueOperation.Ack(queue, readReceipts(body));
+            case OperationType.QUEUE_ACK ->
+                isExtended
+                        ? new QueueOperation.Complete(queue, readReceipt(body), body.getShortBytes(), readBytes(body))
+                        : new QueueOperation.Ack(queue, readReceipts(body));
             case OperationType.QUEUE_NACK ->
                 new QueueOperation.Nack(queue, body.getLong(), readBytes(body), readReceipts(body));
             case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
-            case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
+            case OperationType.QUEUE_EXTEND ->
+                isExtended
+                        ? new QueueOperation.Annotate(queue, readReceipt(body), body.getShortBytes())
+                        : new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
             case OperationType.QUEUE_REDRIVE ->
                 promotes(operation)
                         ? new QueueOperation.Promote(queue, readIds(body))
@@ -318,8 +412,44 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_END_REDRIVE -> new QueueOperation.EndRedrive(queue);
             case OperationType.QUEUE_REMOVE ->
                 new QueueOperation.Remove(queue, (body.getByte() & 1) != 0, readIds(body));
+            case OperationType.QUEUE_ADOPT -> readAdopt(queue, body);
+            case OperationType.QUEUE_STORE_OUTCOME -> readStoreOutcome(queue, body);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
+    }
+
+    private static QueueOperation readAdopt(Bytes queue, OperationBodyReader body) {
+        long id = body.getLong();
+        boolean trusted = body.getByte() != 0;
+        long deliveredMillis = body.getLong();
+        return new QueueOperation.Adopt(
+                queue, id, body.getShortBytes(), trusted, body.getShortBytes(), body.getShortBytes(), deliveredMillis);
+    }
+
+    private static QueueOperation readStoreOutcome(Bytes queue, OperationBodyReader body) {
+        QueueOutcomeStatus status = QueueOutcomeStatus.ofCode(body.getByte());
+        long messageId = body.getLong();
+        int deliveries = body.getInt();
+        long publishedMillis = body.getLong();
+        long endedMillis = body.getLong();
+        long deliveredMillis = body.getLong();
+        Bytes key = body.getShortBytes();
+        Bytes origin = body.getShortBytes();
+        Bytes annotation = body.getShortBytes();
+        return new QueueOperation.StoreOutcome(
+                queue,
+                key,
+                status,
+                messageId,
+                deliveries,
+                publishedMillis,
+                deliveredMillis,
+                endedMillis,
+                readBytes(body),
+                readHeaders(body),
+                origin,
+                annotation,
+                readBytes(body));
     }
 
     private static Map<QueueSetting, Long> readSettings(OperationBodyReader body) {
@@ -346,10 +476,12 @@ public final class QueueOperationCodec {
                     + ((flags & HAS_DELAY) != 0 ? 8 : 0)
                     + ((flags & HAS_TTL) != 0 ? 8 : 0)
                     + ((flags & HAS_MAX_DELIVERIES) != 0 ? 4 : 0);
-            int lengthPrefixedFields = 1 + Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
+            int lengthPrefixedFields = Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
             for (int i = 0; i < lengthPrefixedFields; i++) {
                 at += 4L + RawMemory.getInt(at);
             }
+            at = QueueMessageExtension.skip(at);
+            at += 4L + RawMemory.getInt(at);
             count++;
         }
         return count;
@@ -366,8 +498,9 @@ public final class QueueOperationCodec {
             Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? readBytes(body) : Bytes.EMPTY;
             Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? readBytes(body) : Bytes.EMPTY;
             List<Header> headers = (flags & HAS_HEADERS) != 0 ? readHeaders(body) : List.of();
-            messages.add(
-                    new Message(readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers));
+            QueueMessageExtension extension = QueueMessageExtension.read(body);
+            messages.add(new Message(
+                    readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers, extension));
         }
         return messages;
     }
@@ -377,7 +510,7 @@ public final class QueueOperationCodec {
         OperationBodyReader reader = new OperationBodyReader().wrap(address, body.lastBytesLength());
         List<Header> headers = new ArrayList<>();
         while (reader.hasMore()) {
-            headers.add(new Header(readShortBytes(reader), readShortBytes(reader)));
+            headers.add(new Header(reader.getShortBytes(), reader.getShortBytes()));
         }
         return headers;
     }
@@ -385,9 +518,13 @@ public final class QueueOperationCodec {
     private static List<Receipt> readReceipts(OperationBodyReader body) {
         List<Receipt> receipts = new ArrayList<>();
         while (body.hasMore()) {
-            receipts.add(new Receipt(body.getLong(), body.getInt()));
+            receipts.add(readReceipt(body));
         }
         return receipts;
+    }
+
+    private static Receipt readReceipt(OperationBodyReader body) {
+        return new Receipt(body.getLong(), body.getInt());
     }
 
     private static List<Long> readIds(OperationBodyReader body) {
@@ -400,10 +537,5 @@ public final class QueueOperationCodec {
 
     private static Bytes readBytes(OperationBodyReader body) {
         return Bytes.of(body.getByteArray());
-    }
-
-    private static Bytes readShortBytes(OperationBodyReader body) {
-        long address = body.nextShortBytesAddress();
-        return Bytes.of(RawMemory.toArray(address, body.lastBytesLength()));
     }
 }

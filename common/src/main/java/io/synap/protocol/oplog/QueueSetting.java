@@ -44,13 +44,26 @@ public enum QueueSetting {
     IN_FLIGHT_MAX(16, 0, 0, Integer.MAX_VALUE),
     /** The maximum number of deliveries in any window of {@link #RATE_PERIOD_MILLIS}; 0 for no limit. */
     RATE_MAX(17, 0, 0, Integer.MAX_VALUE),
-    RATE_PERIOD_MILLIS(18, 1_000, 1, QueueSetting.MILLIS_MAX);
+    RATE_PERIOD_MILLIS(18, 1_000, 1, QueueSetting.MILLIS_MAX),
+    /** The maximum number of messages in flight per fairness key; 0 for no limit. */
+    FAIRNESS_IN_FLIGHT_MAX(19, 0, 0, Integer.MAX_VALUE),
+    /** What runs the queue's jobs: 0 it has none, 1 a worker, 2 a webhook, 3 the server. The engine only stores it. */
+    JOB_HANDLER(20, 0, 0, 3),
+    /** The maximum number of outcomes of keyed messages; the oldest are removed first. 0 keeps none. */
+    OUTCOMES_MAX(21, 0, 0, Integer.MAX_VALUE),
+    /** The retention of outcomes; 0 for no limit. */
+    OUTCOME_TTL_MILLIS(22, 0, 0, QueueSetting.MILLIS_MAX),
+    /** The maximum size of all outcomes in bytes; 0 for no limit. */
+    OUTCOME_BYTES_MAX(23, 0, 0, Long.MAX_VALUE);
 
     /** The number of settings; their indexes are below it. */
-    public static final int COUNT = 18;
+    public static final int COUNT = 23;
 
-    /** The number of settings that every queue's image has. The {@linkplain #isDeliveryLimit others} follow them. */
+    /** The number of settings that every queue's image has. The delivery limits follow them. */
     public static final int BASIC_COUNT = 15;
+
+    /** The number of settings before the {@linkplain #isExtended extended} ones. */
+    public static final int UNEXTENDED_COUNT = 18;
 
     /** The longest time that can be set: about a hundred years. */
     public static final long MILLIS_MAX = 100L * 366 * 86_400_000;
@@ -79,9 +92,9 @@ public enum QueueSetting {
         return code - 1;
     }
 
-    /** Whether it limits deliveries across all consumers. */
-    public boolean isDeliveryLimit() {
-        return index() >= BASIC_COUNT;
+    /** Whether it needs feature level 10. */
+    public boolean isExtended() {
+        return index() >= UNEXTENDED_COUNT;
     }
 
     public long defaultValue() {

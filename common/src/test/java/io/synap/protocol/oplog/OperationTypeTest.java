@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Guards the numbers of operation types, which are stored in logs and sent to members of earlier versions. */
 final class OperationTypeTest {
     /** The types that no release knows. */
-    private static final Set<Integer> FREE_TYPES = Set.of(29, 30, 78, 79);
+    private static final Set<Integer> FREE_TYPES = Set.of(78, 79);
 
     private static Map<String, Byte> types() throws IllegalAccessException {
         Map<String, Byte> types = new TreeMap<>();

@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of a queue, numbered in the order in which they were last dead-lettered. Confined to its shard's
@@ -11,11 +11,17 @@ import io.synap.engine.index.PagedIndex;
 final class DeadLetterStore implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
     private final QueueByteCounter byteCounter;
-    private final PagedIndex letters;
+
+    /** The dead letters by number. Other classes only read it. */
+    final PagedIndex letters;
+
     /** Maps the key (message id, 0) to the dead letter's number. */
     private final OrderedIndex byId;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
+
+    /** Null until a dead letter has a message key. */
+    private @Nullable MessageKeyIndex keys;
 
     DeadLetterStore(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
         this.memory = memory;
@@ -33,6 +39,11 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         return byId.seek(id, 0, found) && found.major == id ? letters.get(found.payload) : 0;
     }
 
+    /** The dead letter of this key with the highest message id; 0 if there is none. */
+    long findByKey(long key, int length) {
+        return keys == null ? 0 : keys.newest(key, length);
+    }
+
     /** The oldest dead letter; 0 if there is none. */
     long first() {
         return letters.size() == 0 ? 0 : letters.get(letters.ceiling(0));
@@ -47,18 +58,8 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         return letters.get(number);
     }
 
-    /** Passes dead letters to the sink, starting with this number; returns the next number, or 0 at the end. */
-    long read(long from, int limit, OperationResultSink sink) {
-        long number = letters.ceiling(from);
-        for (int i = 0; i < limit && number >= 0; i++) {
-            sink.value(letters.get(number));
-            number = letters.ceiling(number + 1);
-        }
-        return Math.max(0, number);
-    }
-
+    /** Adds a block whose state is DEAD. */
     void add(long message, long number) {
-        QueueMessageBlock.setState(message, QueueMessageState.DEAD);
         QueueMessageBlock.setFirstStateWord(message, number);
         QueueMessageBlock.setSecondStateWord(message, 0);
         insert(message);
@@ -69,7 +70,29 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
             memory.journal.add(() -> remove(message));
         }
         restore(message);
-        byteCounter.insert(byId, QueueMessageBlock.id(message), 0, QueueMessageBlock.deadLetterNumber(message));
+        addToIndexes(message);
+    }
+
+    private void addToIndexes(long message) {
+        long number = QueueMessageBlock.deadLetterNumber(message);
+        byteCounter.insert(byId, QueueMessageBlock.id(message), 0, number);
+        if (QueueMessageExtensionSection.hasKey(message)) {
+            ownKeys().add(message, number);
+        }
+    }
+
+    private MessageKeyIndex ownKeys() {
+        if (keys == null) {
+            keys = new MessageKeyIndex(memory, byteCounter, letters::get);
+        }
+        return keys;
+    }
+
+    /** Replaces the block of a dead letter by a changed copy, and frees the old block. */
+    void replaceBlock(long message, long replacement) {
+        remove(message);
+        insert(replacement);
+        memory.freeReplaced(message);
     }
 
     /** Removes a dead letter; its block is not freed. */
@@ -79,10 +102,13 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         }
         byteCounter.remove(letters, QueueMessageBlock.deadLetterNumber(message));
         byteCounter.remove(byId, QueueMessageBlock.id(message), 0);
+        if (QueueMessageExtensionSection.hasKey(message)) {
+            ownKeys().remove(message, QueueMessageBlock.deadLetterNumber(message));
+        }
         byteCounter.add(-QueueMessageBlock.bytes(message));
     }
 
-    /** Stores a dead letter from a shard image. {@link #finishRestore} indexes it by id. */
+    /** Stores a dead letter from a shard image. {@link #finishRestore} indexes it. */
     void restore(long message) {
         if (letters.get(QueueMessageBlock.deadLetterNumber(message)) != 0) {
             throw new IllegalStateException("a dead letter occurs twice");
@@ -91,22 +117,14 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         byteCounter.add(QueueMessageBlock.bytes(message));
     }
 
-    /** Builds the id index after all dead letters of a shard image were restored. */
+    /** Builds the indexes after all dead letters of a shard image were restored. */
     void finishRestore() {
-        for (long number = letters.ceiling(0); number >= 0; number = letters.ceiling(number + 1)) {
-            byteCounter.insert(byId, QueueMessageBlock.id(letters.get(number)), 0, number);
-        }
+        letters.forEachBlock(this::addToIndexes);
     }
 
     /** Relocates a block for defragmentation, and returns false if it is not a dead letter of this store. */
     boolean move(long block) {
-        long number = QueueMessageBlock.deadLetterNumber(block);
-        if (number < 0 || letters.get(number) != block) {
-            return false;
-        }
-        letters.updateAddress(number, QueueMessageBlockFactory.copyOf(memory, block));
-        memory.messages.free(block);
-        return true;
+        return memory.tryRelocate(letters, QueueMessageBlock.deadLetterNumber(block), block);
     }
 
     long usedBytes() {
@@ -121,12 +139,7 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
     @Override
     public boolean free(int limit) {
         boolean more = byId.removeFirst(limit);
-        long number = letters.ceiling(0);
-        for (int i = 0; i < limit && number >= 0; i++) {
-            memory.free(letters.get(number));
-            letters.remove(number);
-            number = letters.ceiling(number + 1);
-        }
-        return more || number >= 0;
+        more |= keys != null && keys.free(limit);
+        return memory.freeBlocks(letters, limit) || more;
     }
 }

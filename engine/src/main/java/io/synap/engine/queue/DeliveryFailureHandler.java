@@ -20,7 +20,7 @@ final class DeliveryFailureHandler {
 
     /**
      * Handles a lease that ended without an ack. Requeues the message, or dead-letters it if this was its last allowed
-     * delivery.
+     * delivery. If it has a successor, that replaces it instead of a further delivery.
      *
      * @param delayOrCode the redelivery delay in milliseconds, 0 for none, or a negative code of
      *     {@link QueueOperationCodec}: BACKOFF (use the queue's backoff), REQUEUE_AT_TAIL, RELEASE (returned
@@ -44,9 +44,13 @@ final class DeliveryFailureHandler {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
+        if (queue.backlog.successorOf(message) != 0) {
+            QueueMessageTerminator.supersede(queue, message, /* passesId= */ false, now);
+            return;
+        }
         long updated = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, eventOf(delayOrCode, event), error, errorLength, 0, now);
-        queue.backlog.replaceLeasedBlock(message, updated);
+        queue.backlog.replaceBlock(message, updated);
         if (delayOrCode == QueueOperationCodec.REQUEUE_AT_TAIL) {
             queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.tailRequeueCount, now);
             return;
@@ -133,14 +137,23 @@ final class DeliveryFailureHandler {
         queue.backlog.remove(message, now);
         queue.increment(QueueCounter.DEAD_LETTERED, 1);
         long deadLettersMax = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
-        if (deadLettersMax == 0) {
-            queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
-            queue.freeRemovedMessage(message);
+        boolean hasKey = QueueMessageExtensionSection.hasKey(message);
+        if (deadLettersMax == 0 && !hasKey) {
+            freeDeadLetter(queue, message);
             return;
         }
         long deadLetter = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.freeReplaced(message);
+        QueueMessageBlock.setState(deadLetter, QueueMessageState.DEAD);
+        QueueMessageBlock.setVariant(deadLetter, /* on= */ false);
+        if (hasKey) {
+            queue.memory.events.ended(queue, deadLetter);
+        }
+        if (deadLettersMax == 0) {
+            freeDeadLetter(queue, deadLetter);
+            return;
+        }
         queue.ownDeadLetters().add(deadLetter, queue.nextDeadLetterNumber++);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
@@ -151,6 +164,10 @@ final class DeliveryFailureHandler {
     static void dropOldestDeadLetter(Queue queue) {
         long deadLetter = queue.deadLetters.first();
         queue.deadLetters.remove(deadLetter);
+        freeDeadLetter(queue, deadLetter);
+    }
+
+    private static void freeDeadLetter(Queue queue, long deadLetter) {
         queue.freeRemovedMessage(deadLetter);
         queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
     }
@@ -194,7 +211,7 @@ final class DeliveryFailureHandler {
                 break;
             }
             long deadLetter = queue.deadLetters.get(number);
-            if (redrive.matches(deadLetter)) {
+            if (redrive.matches(deadLetter) && !queue.hasLiveMessageFor(deadLetter)) {
                 if (queue.isFull()) {
                     redrive.postpone(number, now);
                     break;

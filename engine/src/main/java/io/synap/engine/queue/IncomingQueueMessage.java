@@ -3,6 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
 
@@ -21,6 +22,9 @@ final class IncomingQueueMessage {
     int headersLength;
     long payload;
     int payloadLength;
+    final QueueMessageExtensionFields extension = new QueueMessageExtensionFields();
+    private int extensionFlags;
+    private long delayMillisMax;
 
     /** Reads the next message of an operation. */
     void read(OperationBodyReader body) {
@@ -35,8 +39,53 @@ final class IncomingQueueMessage {
         orderingKeyLength = orderingKey == 0 ? 0 : body.lastBytesLength();
         headers = has(QueueOperationCodec.HAS_HEADERS) ? body.nextBytesAddress() : 0;
         headersLength = headers == 0 ? 0 : body.lastBytesLength();
+        readExtension(body);
         payload = body.nextBytesAddress();
         payloadLength = body.lastBytesLength();
+    }
+
+    private void readExtension(OperationBodyReader body) {
+        if (extensionFlags != 0) {
+            extension.clear();
+        }
+        extensionFlags = QueueMessageExtension.readFlags(body);
+        if (extensionFlags == 0) {
+            return;
+        }
+        if (hasExtended(QueueMessageExtension.HAS_KEY)) {
+            extension.readKey(body);
+        }
+        if (hasExtended(QueueMessageExtension.HAS_FAIRNESS_KEY)) {
+            extension.readFairnessKey(body);
+        }
+        if (hasExtended(QueueMessageExtension.HAS_ORIGIN)) {
+            extension.readOrigin(body);
+        }
+        delayMillisMax = hasExtended(QueueMessageExtension.HAS_DELAY_MAX) ? body.getLong() : 0;
+        extension.isTrusted = hasExtended(QueueMessageExtension.TRUSTED);
+    }
+
+    private boolean hasExtended(int flag) {
+        return (extensionFlags & flag) != 0;
+    }
+
+    /** Whether it replaces the waiting message of its key. */
+    boolean replaces() {
+        return hasExtended(QueueMessageExtension.REPLACES);
+    }
+
+    int extensionBytes() {
+        return extensionFlags == 0 ? 0 : extension.bytes();
+    }
+
+    /** The earliest delivery time; 0 if there is no delay left. */
+    long notBefore(long now) {
+        long due = now + delayMillis;
+        if (hasExtended(QueueMessageExtension.HAS_DELAY_MAX)) {
+            long seriesStart = extension.seriesStartMillis != 0 ? extension.seriesStartMillis : now;
+            due = seriesStart + Math.min(due - seriesStart, delayMillisMax);
+        }
+        return due <= now ? 0 : due;
     }
 
     /** Whether the queue drops messages by {@link QueueOperationCodec#DROPS_BY_ID}. */
@@ -65,6 +114,7 @@ final class IncomingQueueMessage {
     boolean isPackable(Queue queue) {
         return delayMillis == 0
                 && orderingKeyLength == 0
+                && extension.fairnessKeyLength == 0
                 && maxDeliveries <= PackedMessageChunk.MAX_DELIVERIES_MAX
                 && !isLarge()
                 && blockBytes(queue) <= PackedMessageChunk.MESSAGE_BYTES_MAX;
@@ -76,6 +126,7 @@ final class IncomingQueueMessage {
                 + (ttlMillis(queue) > 0 ? 8 : 0)
                 + (orderingKeyLength > 0 ? 2 + orderingKeyLength : 0)
                 + (headersLength > 0 ? 4 + headersLength : 0)
+                + extensionBytes()
                 + (isLarge() ? 8 : payloadLength);
     }
 

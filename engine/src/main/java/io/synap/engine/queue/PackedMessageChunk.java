@@ -18,7 +18,7 @@ import io.synap.protocol.memory.RawMemory;
  *        52  the entries
  * entry:  0  u16  id, minus the base id
  *         2  u12  length of the body
- *            u4   flags of the message
+ *            u4   flags of the message, with HAS_EXTENSION in the bit of HAS_ORDERING_KEY
  *         4  u8   maximum number of deliveries
  *         5  u24  time of publishing, minus the base time
  *         8  the body: the optional sections and the payload, as in the message's block
@@ -48,7 +48,11 @@ final class PackedMessageChunk {
     private static final int MILLIS_SHIFT = 40;
     private static final long MILLIS_DELTA_MAX = (1 << 24) - 1;
 
-    private static final int PACKABLE_FLAGS = QueueMessageBlock.HAS_TTL | QueueMessageBlock.HAS_HEADERS;
+    private static final int PACKABLE_FLAGS =
+            QueueMessageBlock.HAS_TTL | QueueMessageBlock.HAS_HEADERS | QueueMessageBlock.HAS_EXTENSION;
+
+    /** Exchanges the flag of the extension with that of the ordering key, which no packed message has. */
+    private static final int EXCHANGED_FLAGS = QueueMessageBlock.HAS_EXTENSION | QueueMessageBlock.HAS_ORDERING_KEY;
 
     private PackedMessageChunk() {}
 
@@ -59,6 +63,7 @@ final class PackedMessageChunk {
                 && QueueMessageBlock.deliveryNumber(message) == 0
                 && QueueMessageBlock.deliveryCount(message) == 0
                 && (QueueMessageBlock.flags(message) & ~PACKABLE_FLAGS) == 0
+                && QueueMessageExtensionSection.fairnessKeyLength(message) == 0
                 && QueueMessageBlock.maxDeliveries(message) <= MAX_DELIVERIES_MAX
                 && QueueMessageBlock.length(message) <= MESSAGE_BYTES_MAX;
     }
@@ -160,13 +165,18 @@ final class PackedMessageChunk {
                 entry,
                 idDelta
                         | (long) bodyLength << LENGTH_SHIFT
-                        | (long) QueueMessageBlock.flags(message) << FLAGS_SHIFT
+                        | (long) exchangeFlags(QueueMessageBlock.flags(message)) << FLAGS_SHIFT
                         | (long) QueueMessageBlock.maxDeliveries(message) << MAX_DELIVERIES_SHIFT
                         | millisDelta << MILLIS_SHIFT);
         RawMemory.copy(message + QueueMessageBlock.HEADER_BYTES, entry + ENTRY_HEADER_BYTES, bodyLength);
         RawMemory.putShort(chunk + END_OFFSET, (short) (end - chunk));
         RawMemory.putShort(chunk + LAST_ID_OFFSET, (short) idDelta);
         return true;
+    }
+
+    /** Converts the flags of a message to those of its entry, and back. */
+    private static int exchangeFlags(int flags) {
+        return (flags & EXCHANGED_FLAGS) == 0 ? flags : flags ^ EXCHANGED_FLAGS;
     }
 
     /** Writes the block of an entry's message, which is READY and in no list. */
@@ -180,7 +190,8 @@ final class PackedMessageChunk {
                 publishedMillis(chunk, entry),
                 (int) (header >>> MAX_DELIVERIES_SHIFT) & MAX_DELIVERIES_MAX,
                 /* payloadLength= */ 0,
-                QueueMessageBlock.priorityAndFlags(QueueMessageBlock.priority(chunk), (int) header >>> FLAGS_SHIFT));
+                QueueMessageBlock.priorityAndFlags(
+                        QueueMessageBlock.priority(chunk), exchangeFlags((int) header >>> FLAGS_SHIFT)));
         RawMemory.copy(entry + ENTRY_HEADER_BYTES, message + QueueMessageBlock.HEADER_BYTES, bodyLength);
         QueueMessageBlock.setPayloadLength(
                 message, (int) (message + messageLength(entry) - QueueMessageBlock.payload(message)));

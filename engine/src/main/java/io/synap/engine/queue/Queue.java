@@ -11,6 +11,7 @@ import io.synap.protocol.oplog.EpochSequenceNumbers;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
 import java.util.Arrays;
+import java.util.function.LongUnaryOperator;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  *       full queue. A redrive republishes it under the same id.
  * </ul>
  *
+ * <p>A message may have a <em>message key</em>, by which {@link #findByKey} finds it. If such a message is acked or
+ * removed, the {@link QueueOutcomeStore} can keep its outcome.
+ *
  * <p>{@link DeadLetterStore} holds the dead letters, and {@link QueueBacklog} all other messages. The executors of
  * {@link ShardQueueStore} perform the transitions. The queue has no clock: it reports {@link #nextDeadline}, and timers
  * fire only within logged operations.
@@ -36,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <p>As a copy-on-write unit of a shard image, this object covers only the queue's metadata. Messages are saved page by
  * page.
  *
- * <p>The consumers, deduplication ids, dead letters and redrives are {@link SharedQueueParts} until the queue has some.
- * Add to them only through {@link #ownConsumers} and the methods beside it.
+ * <p>The consumers, deduplication ids, dead letters, outcomes and redrives are {@link SharedQueueParts} until the queue
+ * has some. Add to them only through {@link #ownConsumers} and the methods beside it.
  */
 @SuppressWarnings("ReferenceEquality") // Identity tells a shared empty part from the queue's own.
 public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
@@ -74,6 +78,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     DeduplicationIndex dedup;
     QueueBacklog backlog;
     DeadLetterStore deadLetters;
+    QueueOutcomeStore outcomes;
 
     /** Identifies the queue within the shard; 0 until it is read from an image. */
     int number;
@@ -109,8 +114,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long journalSerial;
 
     /**
-     * The fields of a queue before a transaction. The backlog, the dead letters, the deduplication ids and the
-     * consumers journal their own changes, so only the references to them are saved.
+     * The fields of a queue before a transaction. The backlog, the dead letters, the outcomes, the deduplication ids
+     * and the consumers journal their own changes, so only the references to them are saved.
      */
     final class BeforeImage {
         private final long[] savedSettings = settings;
@@ -119,6 +124,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         private final DeduplicationIndex savedDedup = dedup;
         private final QueueBacklog savedBacklog = backlog;
         private final DeadLetterStore savedDeadLetters = deadLetters;
+        private final QueueOutcomeStore savedOutcomes = outcomes;
         private final long savedNextId = nextId;
         private final long savedNextDeadLetterNumber = nextDeadLetterNumber;
         private final long savedNextDedupNumber = nextDedupNumber;
@@ -134,6 +140,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             dedup = savedDedup;
             backlog = savedBacklog;
             deadLetters = savedDeadLetters;
+            outcomes = savedOutcomes;
             nextId = savedNextId;
             nextDeadLetterNumber = savedNextDeadLetterNumber;
             nextDedupNumber = savedNextDedupNumber;
@@ -155,6 +162,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         redrives = shared.noRedrives;
         backlog = new QueueBacklog(memory, imageCodec);
         deadLetters = shared.noDeadLetters;
+        outcomes = shared.noOutcomes;
     }
 
     @Override
@@ -181,16 +189,18 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
     }
 
-    /** The settings of images and digests. They omit unused delivery limits, and members compare the digests. */
+    /** The settings of images and digests. They omit the unused settings of later releases, because members compare them. */
     long[] storedSettings() {
-        boolean usesLimits = !Arrays.equals(
-                settings,
-                QueueSetting.BASIC_COUNT,
-                QueueSetting.COUNT,
-                SharedQueueParts.defaultSettings(),
-                QueueSetting.BASIC_COUNT,
-                QueueSetting.COUNT);
-        return Arrays.copyOf(settings, usesLimits ? QueueSetting.COUNT : QueueSetting.BASIC_COUNT);
+        if (!hasDefaultsFrom(QueueSetting.UNEXTENDED_COUNT)) {
+            return copyOfSettings();
+        }
+        boolean usesLimits = !hasDefaultsFrom(QueueSetting.BASIC_COUNT);
+        return Arrays.copyOf(settings, usesLimits ? QueueSetting.UNEXTENDED_COUNT : QueueSetting.BASIC_COUNT);
+    }
+
+    private boolean hasDefaultsFrom(int index) {
+        return Arrays.equals(
+                settings, index, QueueSetting.COUNT, SharedQueueParts.defaultSettings(), index, QueueSetting.COUNT);
     }
 
     /** Returns a copy of all counters, by their index. */
@@ -224,6 +234,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             deadLetters = new DeadLetterStore(memory, imageCodec);
         }
         return deadLetters;
+    }
+
+    QueueOutcomeStore ownOutcomes() {
+        if (outcomes == shared.noOutcomes) {
+            outcomes = new QueueOutcomeStore(memory, imageCodec);
+        }
+        return outcomes;
     }
 
     /**
@@ -335,9 +352,9 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return backlog.largestPayloadBytes;
     }
 
-    /** The logical bytes of its messages, dead letters and indexes. */
+    /** The logical bytes of its messages, dead letters, outcomes and indexes. */
     public long usedBytes() {
-        return backlog.usedBytes() + deadLetters.usedBytes() + dedup.usedBytes();
+        return backlog.usedBytes() + deadLetters.usedBytes() + outcomes.usedBytes() + dedup.usedBytes();
     }
 
     /** The earliest time at which one of the READY messages became ready, in milliseconds since 1970; 0 without one. */
@@ -384,6 +401,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * which is valid until the next message of the shard is looked up.
      */
     public long find(long id) {
+        return unlessCancelled(findIncludingCancelled(id));
+    }
+
+    /** Like {@link #find}, but also finds a {@linkplain QueueMessageBlock#isCancelledLease cancelled lease}. */
+    public long findIncludingCancelled(long id) {
         long message = id <= 0 ? 0 : backlog.get(id);
         return message != 0 ? message : deadLetters.find(id);
     }
@@ -391,7 +413,42 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** Like {@link #find}, but never a copy. */
     long findForChange(long id) {
         long message = id <= 0 ? 0 : backlog.getForChange(id);
-        return message != 0 ? message : deadLetters.find(id);
+        return message != 0 ? unlessCancelled(message) : deadLetters.find(id);
+    }
+
+    private static long unlessCancelled(long message) {
+        return message != 0 && QueueMessageBlock.isCancelledLease(message) ? 0 : message;
+    }
+
+    /**
+     * The newest live message of a message key. Without one, its dead letter or outcome with the highest message id; 0
+     * if there is none. It may be a copy, as with {@link #find}.
+     */
+    public long findByKey(long key, int length) {
+        long message = backlog.findByKey(key, length);
+        if (message != 0) {
+            return message;
+        }
+        long letter = deadLetters.findByKey(key, length);
+        long outcome = outcomes.findByKey(key, length);
+        return letter == 0 || (outcome != 0 && QueueMessageBlock.id(outcome) > QueueMessageBlock.id(letter))
+                ? outcome
+                : letter;
+    }
+
+    /** The LEASED message of a message key, even if a successor waits for it; 0 if there is none. */
+    public long findLeasedByKey(long key, int length) {
+        return backlog.findLeasedByKey(key, length);
+    }
+
+    /** Whether the key of this dead letter has a live message, which prevents its redrive. */
+    boolean hasLiveMessageFor(long deadLetter) {
+        int length = QueueMessageExtensionSection.keyLength(deadLetter);
+        return length > 0 && backlog.findByKey(QueueMessageExtensionSection.key(deadLetter), length) != 0;
+    }
+
+    public long outcomeCount() {
+        return outcomes.blocks.size();
     }
 
     /** The name of the consumer of a LEASED message; must not be modified. */
@@ -407,7 +464,31 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * @return the position for the next call; 0 at the end
      */
     public long scanDeadLetters(long cursor, int countMax, OperationResultSink sink) {
-        return deadLetters.read(cursor, countMax, sink);
+        return scan(deadLetters::ceiling, deadLetters::get, cursor, 1, countMax, sink);
+    }
+
+    /** Like {@link #scanDeadLetters}, but for the outcomes. */
+    public long scanOutcomes(long cursor, int countMax, OperationResultSink sink) {
+        return scan(outcomes.blocks::ceiling, outcomes.blocks::get, cursor, 1, countMax, sink);
+    }
+
+    /** Like {@link #scanDeadLetters}, but newest first. */
+    public long scanDeadLettersBackward(long cursor, int countMax, OperationResultSink sink) {
+        return scan(deadLetters.letters::floor, deadLetters::get, backwardStart(cursor), -1, countMax, sink);
+    }
+
+    /** Like {@link #scanOutcomes}, but newest first. */
+    public long scanOutcomesBackward(long cursor, int countMax, OperationResultSink sink) {
+        return scan(outcomes.blocks::floor, outcomes.blocks::get, backwardStart(cursor), -1, countMax, sink);
+    }
+
+    /** Like {@link #scanMessages} for all states, but newest first. */
+    public long scanMessagesBackward(long cursor, int countMax, OperationResultSink sink) {
+        return scan(backlog::floor, backlog::get, backwardStart(cursor), -1, countMax, sink);
+    }
+
+    private static long backwardStart(long cursor) {
+        return cursor <= 0 ? Long.MAX_VALUE : cursor;
     }
 
     /**
@@ -417,12 +498,26 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * @param wanted the state that the caller looks for, or null for all. Messages in other states may be skipped
      */
     public long scanMessages(@Nullable QueueMessageState wanted, long cursor, int countMax, OperationResultSink sink) {
-        long id = backlog.ceiling(wanted, cursor);
-        for (int i = 0; i < countMax && id >= 0; i++) {
-            sink.value(backlog.get(id));
-            id = backlog.ceiling(wanted, id + 1);
+        return scan(id -> backlog.ceiling(wanted, id), backlog::get, cursor, 1, countMax, sink);
+    }
+
+    /** Visits numbered blocks in the direction of the step. The seek returns the nearest used number, or -1. */
+    private static long scan(
+            LongUnaryOperator seek,
+            LongUnaryOperator blockOfNumber,
+            long start,
+            int step,
+            int countMax,
+            OperationResultSink sink) {
+        long number = seek.applyAsLong(start);
+        for (int i = 0; i < countMax && number >= 0; i++) {
+            long block = blockOfNumber.applyAsLong(number);
+            if (!QueueMessageBlock.isCancelledLease(block)) {
+                sink.value(block);
+            }
+            number = seek.applyAsLong(number + step);
         }
-        return Math.max(0, id);
+        return Math.max(0, number);
     }
 
     void increment(QueueCounter counter, long delta) {
@@ -465,6 +560,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long nextDeadline() {
         long next = Math.min(backlog.nextLeaseEnd(), backlog.nextTimerDeadline());
         next = Math.min(next, Math.min(dedup.nextExpiryMillis(), nextDeadLetterExpiry()));
+        next = Math.min(next, outcomes.nextExpiry(this));
         return Math.min(next, Math.min(redrives.nextMillis(), rateWindowReopensAt()));
     }
 
@@ -528,6 +624,9 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     void close() {
         backlog.retire();
         retireDeadLetters();
+        if (outcomes != shared.noOutcomes) {
+            outcomes.retire();
+        }
         if (dedup != shared.noDedupIds) {
             dedup.retire();
         }
@@ -548,6 +647,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         for (long letter = deadLetters.ceiling(0); letter >= 0; letter = deadLetters.ceiling(letter + 1)) {
             checkRestored(deadLetters.get(letter));
         }
+        outcomes.blocks.forEachBlock(this::checkRestored);
         backlog.ready().forEachPackedChunk(chunk -> checkRestored(chunk, PackedMessageChunk.lastId(chunk)));
         backlog.forEachUnpacked(message -> {
             checkRestored(message);

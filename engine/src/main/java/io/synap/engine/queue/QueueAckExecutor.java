@@ -5,11 +5,12 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes operations on messages by their ids: ack, nack, reject, extend, redrive, promote, remove. Confined to its shard's
- * lock.
+ * Executes operations on messages by their ids: ack, complete, nack, reject, extend, annotate, redrive, promote, remove.
+ * Confined to its shard's lock.
  *
  * <p>Operations and messages are off-heap addresses. A receipt is a message id and a delivery number, where 0 matches
  * any delivery. The second state word of a leased message is the number of its consumer.
@@ -25,18 +26,69 @@ final class QueueAckExecutor {
     private long currentId;
     private long successCount;
 
+    /** The cancelled lease to which the current receipt belongs; 0 if there is none. */
+    private long cancelledLease;
+
+    /** Whether the operation has ended a cancelled lease, which is a change although its item fails. */
+    private boolean hasEndedCancelledLease;
+
     void ack(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         while (body.hasMore()) {
-            long message = readReceipt(queue);
+            long message = readSettledReceipt(queue, now);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 queue.backlog.remove(message, now);
-                queue.freeRemovedMessage(message);
+                QueueMessageTerminator.complete(queue, message, now);
             }
             reportItem(outcome);
         }
         queue.increment(QueueCounter.ACKED, successCount);
+        completeOutcome(outcome);
+    }
+
+    /** Executes an ack with a result. */
+    void complete(Queue queue, long operation, long now, OperationOutcome outcome) {
+        begin(operation);
+        long message = readSettledReceipt(queue, now);
+        if (message != 0) {
+            queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
+            queue.backlog.remove(message, now);
+            if (QueueMessageExtensionSection.hasKey(message)) {
+                QueueMessageTerminator.recordEnd(queue, readOutcome(queue, message), QueueOutcomeStatus.COMPLETED, now);
+            }
+            queue.freeRemovedMessage(message);
+        }
+        reportItem(outcome);
+        queue.increment(QueueCounter.ACKED, successCount);
+        completeOutcome(outcome);
+    }
+
+    /** Reads an annotation and a result, and returns the block for the message's outcome. */
+    private long readOutcome(Queue queue, long message) {
+        QueueMessageExtensionFields fields = queue.memory.extensionFields;
+        fields.copyFrom(message);
+        long annotation = body.nextShortBytesAddress();
+        if (body.lastBytesLength() > 0) {
+            fields.annotation = annotation;
+            fields.annotationLength = body.lastBytesLength();
+        }
+        long result = body.nextBytesAddress();
+        return QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result, body.lastBytesLength());
+    }
+
+    void annotate(Queue queue, long operation, OperationOutcome outcome) {
+        begin(operation);
+        long message = readReceipt(queue);
+        if (message != 0 && QueueMessageExtensionSection.hasKey(message)) {
+            QueueMessageExtensionFields fields = queue.memory.extensionFields;
+            fields.copyFrom(message);
+            fields.readAnnotation(body);
+            queue.backlog.replaceBlock(message, QueueMessageBlockFactory.withExtension(queue.memory, message, fields));
+        } else if (message != 0) {
+            error = ErrorCode.MESSAGE_NOT_FOUND;
+        }
+        reportItem(outcome);
         completeOutcome(outcome);
     }
 
@@ -46,7 +98,7 @@ final class QueueAckExecutor {
         long errorText = body.nextBytesAddress();
         int errorLength = body.lastBytesLength();
         while (body.hasMore()) {
-            long message = readReceipt(queue);
+            long message = readSettledReceipt(queue, now);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 DeliveryFailureHandler.onLeaseEnded(
@@ -63,7 +115,7 @@ final class QueueAckExecutor {
         long errorText = body.nextBytesAddress();
         int errorLength = body.lastBytesLength();
         while (body.hasMore()) {
-            long message = readReceipt(queue);
+            long message = readSettledReceipt(queue, now);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 DeliveryFailureHandler.deadLetter(
@@ -115,7 +167,7 @@ final class QueueAckExecutor {
             long idWithFlag = body.getLong();
             currentId = idWithFlag & ~QueueOperationCodec.WITHOUT_TTL;
             long letter = queue.deadLetters.find(currentId);
-            error = letter == 0 ? ErrorCode.MESSAGE_NOT_FOUND : queue.isFull() ? ErrorCode.QUEUE_FULL : null;
+            error = letter == 0 ? ErrorCode.MESSAGE_NOT_FOUND : redriveError(queue, letter);
             if (error == null) {
                 // Job number 0 means a redrive by id. The two ids differ if the WITHOUT_TTL flag was set.
                 DeliveryFailureHandler.republish(queue, letter, 0, currentId != idWithFlag, now);
@@ -123,6 +175,13 @@ final class QueueAckExecutor {
             reportItem(outcome);
         }
         completeOutcome(outcome);
+    }
+
+    private static @Nullable ErrorCode redriveError(Queue queue, long letter) {
+        if (queue.hasLiveMessageFor(letter)) {
+            return ErrorCode.KEY_EXISTS;
+        }
+        return queue.isFull() ? ErrorCode.QUEUE_FULL : null;
     }
 
     void remove(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -134,7 +193,7 @@ final class QueueAckExecutor {
             long message = deadLettersOnly ? queue.deadLetters.find(currentId) : queue.findForChange(currentId);
             error = message == 0 ? ErrorCode.MESSAGE_NOT_FOUND : null;
             if (message != 0) {
-                removeMessage(queue, message, now);
+                QueueMessageTerminator.remove(queue, message, now);
                 if ((flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0) {
                     queue.dedup.invalidate(currentId);
                 }
@@ -145,22 +204,20 @@ final class QueueAckExecutor {
         completeOutcome(outcome);
     }
 
-    private static void removeMessage(Queue queue, long message, long now) {
-        QueueMessageState state = QueueMessageBlock.state(message);
-        if (state == QueueMessageState.DEAD) {
-            queue.deadLetters.remove(message);
-        } else {
-            if (state == QueueMessageState.LEASED) {
-                queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
-            }
-            queue.backlog.remove(message, now);
-        }
-        queue.freeRemovedMessage(message);
-    }
-
     private void begin(long operation) {
         body.wrap(operation);
         successCount = 0;
+        hasEndedCancelledLease = false;
+    }
+
+    /** Like {@link #readReceipt}, but the receipt of a cancelled lease also ends that lease. */
+    private long readSettledReceipt(Queue queue, long now) {
+        long message = readReceipt(queue);
+        if (cancelledLease != 0) {
+            QueueMessageTerminator.endCancelledLease(queue, cancelledLease, now);
+            hasEndedCancelledLease = true;
+        }
+        return message;
     }
 
     /**
@@ -170,13 +227,19 @@ final class QueueAckExecutor {
     private long readReceipt(Queue queue) {
         currentId = body.getLong();
         int delivery = body.getInt();
-        long message = queue.find(currentId);
+        long message = queue.findIncludingCancelled(currentId);
+        cancelledLease = 0;
         if (message == 0) {
             error = ErrorCode.MESSAGE_NOT_FOUND;
             return 0;
         }
         boolean leaseValid = QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && (delivery == 0 || delivery == QueueMessageBlock.deliveryNumber(message));
+        if (QueueMessageBlock.isCancelledLease(message)) {
+            cancelledLease = leaseValid ? message : 0;
+            error = ErrorCode.MESSAGE_NOT_FOUND;
+            return 0;
+        }
         error = leaseValid ? null : ErrorCode.LEASE_LOST;
         return leaseValid ? message : 0;
     }
@@ -188,7 +251,7 @@ final class QueueAckExecutor {
     }
 
     private void completeOutcome(OperationOutcome outcome) {
-        if (successCount > 0) {
+        if (successCount > 0 || hasEndedCancelledLease) {
             outcome.markApplied(0);
         }
         outcome.setNumber(successCount);

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * DELAYED or LEASED; the others are WAITING. The active one is the oldest, unless an older one was redriven while it
  * was LEASED.
  *
+ * <p>A message key has at most two live messages: a LEASED one, and its <em>successor</em>, which is WAITING outside of
+ * any chain until the lease ends. A cancelled lease stays LEASED, but no longer belongs to its key.
+ *
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
  * see {@link QueueMessageBlock#timerDeadline}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
  * consumer. In a DELAYED or WAITING message, the first holds the earliest delivery time.
@@ -44,6 +47,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     private OrderedIndex chains;
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
     private OrderedIndex heldBack;
+
+    /** Null until a message has a message key. */
+    private @Nullable MessageKeyIndex keys;
 
     private final long[] countsByState = new long[QueueMessageState.COUNT];
     private long bytes;
@@ -109,6 +115,35 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
     long getForChange(long id) {
         long message = messages.get(id);
         return message == PagedIndex.RESERVED ? ready.unpack(id) : message;
+    }
+
+    /** The newest message of a key; 0 if there is none. It may be a copy, as with {@link #get}. */
+    long findByKey(long key, int length) {
+        return keys == null ? 0 : keys.newest(key, length);
+    }
+
+    /** The LEASED message of a key; 0 if there is none. */
+    long findLeasedByKey(long key, int length) {
+        long newest = findByKey(key, length);
+        if (newest != 0 && QueueMessageBlock.awaitsPredecessor(newest)) {
+            return ownKeys().newestBelow(key, length, QueueMessageBlock.id(newest));
+        }
+        return newest != 0 && isLeased(newest) ? newest : 0;
+    }
+
+    /** The message that waits for this LEASED one; 0 if there is none. */
+    long successorOf(long message) {
+        if (!belongsToKey(message)) {
+            return 0;
+        }
+        long newest =
+                findByKey(QueueMessageExtensionSection.key(message), QueueMessageExtensionSection.keyLength(message));
+        return newest == message ? 0 : newest;
+    }
+
+    /** Returns the highest message id that is at most {@code id}, or -1. */
+    long floor(long id) {
+        return messages.floor(id);
     }
 
     /** Visits the messages that are not packed, in id order. */
@@ -189,12 +224,29 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
 
     /** Adds a message that becomes deliverable at {@code notBefore}; 0 means immediately. */
     void add(long message, long notBefore, long now) {
+        storeAdded(message);
+        enqueue(message, notBefore, now);
+    }
+
+    /** Adds a message that waits for the LEASED message of its key, and at least until {@code notBefore}. */
+    void addSuccessor(long message, long notBefore) {
+        storeAdded(message);
+        QueueMessageBlock.setVariant(message, /* on= */ true);
+        enterState(message, QueueMessageState.WAITING, notBefore);
+    }
+
+    private void storeAdded(long message) {
         if (memory.journal.isOpen()) {
             memory.journal.add(() -> {
                 var _ = discard(QueueMessageBlock.id(message));
             });
         }
         store(message);
+        addToKeyIndex(message);
+    }
+
+    /** Gives a stored message its place in its chain, and its state. */
+    private void enqueue(long message, long notBefore, long now) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
             activate(message, notBefore, now);
             return;
@@ -221,6 +273,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         largestPackedBytes = Math.max(largestPackedBytes, QueueMessageBlock.length(message));
         countBytes(message);
         byteCounter.reserve(messages, QueueMessageBlock.id(message));
+        addToKeyIndex(message);
         countsByState[QueueMessageState.READY.code()]++;
         becameReady = true;
         addTimer(message);
@@ -249,11 +302,42 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
      * @param idEpoch the queue's epoch, which becomes part of the delivery number, so that receipts from before a
      *     crash do not match
      */
-    void lease(long message, long deadline, int consumer, int idEpoch) {
+    void lease(long message, long deadline, int consumer, int idEpoch, long now) {
         leaveState(message);
-        QueueMessageBlock.countDelivery(message, idEpoch);
+        countDelivery(message, idEpoch, now);
         QueueMessageBlock.setSecondStateWord(message, consumer);
         enterLease(message, deadline);
+    }
+
+    /** Counts a delivery of a message that has left its READY state, and records the time if the message has a key. */
+    void countDelivery(long message, int idEpoch, long now) {
+        QueueMessageBlock.countDelivery(message, idEpoch);
+        if (QueueMessageExtensionSection.hasKey(message)) {
+            if (memory.journal.isOpen()) {
+                long before = QueueMessageExtensionSection.deliveredMillis(message);
+                memory.journal.add(() -> QueueMessageExtensionSection.setDeliveredMillis(message, before));
+            }
+            QueueMessageExtensionSection.setDeliveredMillis(message, now);
+        }
+    }
+
+    /** Frees the key of a LEASED message, which keeps its lease and its place in its chain. */
+    void cancelLease(long message, long now) {
+        releaseSuccessor(message, now);
+        beforeChange(message, QueueMessageBlock.id(message));
+        removeFromKeyIndex(message);
+        QueueMessageBlock.setVariant(message, /* on= */ true);
+    }
+
+    /** Must precede the removal of the LEASED message, so that the successor keeps its place in a common chain. */
+    private void releaseSuccessor(long message, long now) {
+        long successor = successorOf(message);
+        if (successor != 0) {
+            long notBefore = QueueMessageBlock.firstStateWord(successor);
+            leaveState(successor);
+            QueueMessageBlock.setVariant(successor, /* on= */ false);
+            enqueue(successor, notBefore, now);
+        }
     }
 
     private void enterLease(long message, long deadline) {
@@ -311,6 +395,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
 
     /** Removes a message; its block is not freed. */
     void remove(long message, long now) {
+        if (keys != null && isLeased(message)) {
+            releaseSuccessor(message, now);
+        }
         boolean active = QueueMessageBlock.state(message) != QueueMessageState.WAITING;
         removeFromIndexes(message);
         if (active && QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
@@ -340,19 +427,54 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         long size = QueueMessageBlock.bytes(message);
         bytes -= size;
         byteCounter.add(-size);
-        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+        removeFromKeyIndex(message);
+        if (belongsToChain(message)) {
             byteCounter.remove(chains, QueueMessageBlock.orderingKeyHash(message), id);
         }
     }
 
-    /** Replaces the block of a LEASED message, and frees the old block. */
-    void replaceLeasedBlock(long message, long replacement) {
+    private static boolean belongsToChain(long message) {
+        return QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)
+                && !QueueMessageBlock.awaitsPredecessor(message);
+    }
+
+    private static boolean belongsToKey(long message) {
+        return QueueMessageExtensionSection.hasKey(message) && !QueueMessageBlock.isCancelledLease(message);
+    }
+
+    private void addToKeyIndex(long message) {
+        if (belongsToKey(message)) {
+            ownKeys().add(message, QueueMessageBlock.id(message));
+        }
+    }
+
+    private void removeFromKeyIndex(long message) {
+        if (belongsToKey(message)) {
+            ownKeys().remove(message, QueueMessageBlock.id(message));
+        }
+    }
+
+    private MessageKeyIndex ownKeys() {
+        if (keys == null) {
+            keys = new MessageKeyIndex(memory, byteCounter, this::get);
+        }
+        return keys;
+    }
+
+    /** Replaces the block of a message by a copy in the same state, and frees the old block. The copy may add a key. */
+    void replaceBlock(long message, long replacement) {
         long delta = QueueMessageBlock.bytes(replacement) - QueueMessageBlock.bytes(message);
         long id = QueueMessageBlock.id(message);
         beforeChange(message, id);
         messages.updateAddress(id, replacement);
+        if (QueueMessageBlock.state(replacement) == QueueMessageState.READY) {
+            ready.onRelocated(replacement);
+        }
+        if (!QueueMessageExtensionSection.hasKey(message)) {
+            addToKeyIndex(replacement);
+        }
         bytes += delta;
-        leasedBytes += delta;
+        leasedBytes += isLeased(message) ? delta : 0;
         byteCounter.add(delta);
         memory.freeReplaced(message);
     }
@@ -395,6 +517,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
             }
             if (hasKeys && QueueMessageBlock.hasFlag(messages.get(id), QueueMessageBlock.HAS_ORDERING_KEY)) {
                 addToChain(QueueMessageBlock.orderingKeyHash(messages.get(id)), id);
+            }
+            if (source.keys != null) {
+                addToKeyIndex(messages.get(id));
             }
         });
         countsByState[QueueMessageState.LEASED.code()] = size();
@@ -462,9 +587,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         becameReady = false;
     }
 
-    /** Adds a stored message to its chain, and to the indexes of the state that its block has. */
+    /** Adds a stored message to its key, its chain, and the indexes of the state that its block has. */
     private void addToIndexes(long message) {
-        if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.HAS_ORDERING_KEY)) {
+        addToKeyIndex(message);
+        if (belongsToChain(message)) {
             addToChain(QueueMessageBlock.orderingKeyHash(message), QueueMessageBlock.id(message));
         }
         QueueMessageState state = QueueMessageBlock.state(message);
@@ -514,16 +640,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         more |= timers.removeFirst(limit);
         more |= chains.removeFirst(limit);
         more |= heldBack.removeFirst(limit);
-        long id = messages.ceiling(0);
-        for (int i = 0; i < limit && id >= 0; i++) {
-            long message = messages.get(id);
-            if (message != PagedIndex.RESERVED) {
-                memory.free(message);
-            }
-            messages.remove(id);
-            id = messages.ceiling(id + 1);
-        }
-        return more || id >= 0;
+        more |= keys != null && keys.free(limit);
+        return memory.freeBlocks(messages, limit) || more;
     }
 
     private void store(long message) {

@@ -1,5 +1,6 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.memory.RawMemory;
@@ -33,13 +34,21 @@ final class QueueDigest {
                 id = range.firstItemAtOrAfter(id + 1, backlog::ceiling)) {
             digest = ofMessage(queue, backlog.get(id), digest, range);
         }
-        DeadLetterStore letters = queue.deadLetters;
-        for (long id = range.firstItemAtOrAfter(0, letters::ceiling);
-                id >= 0;
-                id = range.firstItemAtOrAfter(id + 1, letters::ceiling)) {
-            digest = ofMessage(queue, letters.get(id), digest, range);
+        digest = ofBlocks(queue, queue.deadLetters.letters, digest, range);
+        if (queue.outcomes.nextNumber > 1) {
+            digest = ofBlocks(queue, queue.outcomes.blocks, KeyHash.mix(digest, queue.outcomes.nextNumber), range);
         }
         return queue.dedup.digest(digest, range);
+    }
+
+    private static long ofBlocks(Queue queue, PagedIndex blocks, long state, ShardDigestRange range) {
+        long digest = state;
+        for (long number = range.firstItemAtOrAfter(0, blocks::ceiling);
+                number >= 0;
+                number = range.firstItemAtOrAfter(number + 1, blocks::ceiling)) {
+            digest = ofMessage(queue, blocks.get(number), digest, range);
+        }
+        return digest;
     }
 
     private static long ofMessage(Queue queue, long message, long state, ShardDigestRange range) {
@@ -63,6 +72,8 @@ final class QueueDigest {
         if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
             // Use the consumer's name, because its number may differ between replicas.
             digest = KeyHash.mix(digest, queue.consumerOf(message));
+        } else if (QueueMessageBlock.isOutcome(message)) {
+            digest = KeyHash.mix(digest, QueueMessageBlock.secondStateWord(message));
         }
         long sections = message + QueueMessageBlock.HEADER_BYTES;
         long payload = QueueMessageBlock.payload(message);

@@ -17,6 +17,7 @@ import io.synap.protocol.oplog.OperationType;
  * i64 the id below which messages were purged, i64 number of messages requeued at the tail; both are missing in
  *     images of earlier versions
  * only with a rate limit: the format of {@link DeliveryRateWindow}
+ * only if the queue has had an outcome: i64 next outcome number
  * </pre>
  */
 final class QueueImageCodec {
@@ -55,6 +56,9 @@ final class QueueImageCodec {
         if (queue.rateWindow != null) {
             queue.rateWindow.write(body);
         }
+        if (queue.outcomes.nextNumber > 1) {
+            body.putLong(queue.outcomes.nextNumber);
+        }
         target.end(body);
     }
 
@@ -88,6 +92,9 @@ final class QueueImageCodec {
         queue.tailRequeueCount = body.hasMore() ? body.getLong() : 0;
         if (queue.rateWindow != null) {
             queue.rateWindow.restore(body);
+        }
+        if (body.hasMore()) {
+            queue.ownOutcomes().nextNumber = body.getLong();
         }
     }
 

@@ -56,6 +56,11 @@ final class QueueMemory {
     /** Receives the result of a seek in any index of the shard's queues, and is read at once. */
     final OrderedIndex.Item indexItem = new OrderedIndex.Item();
 
+    /** Holds the fields of a block while an operation writes it. */
+    final QueueMessageExtensionFields extensionFields = new QueueMessageExtensionFields();
+
+    final QueueEventDispatcher events;
+
     /** A message is packed if this many are ahead of it. Tests change it, because it does not affect the state. */
     long packedDepthMin = PACKED_DEPTH_MIN;
 
@@ -74,6 +79,7 @@ final class QueueMemory {
         units = parts.units();
         journal = parts.journal();
         hashSeed = parts.hashSeed();
+        events = new QueueEventDispatcher(journal);
     }
 
     /** Returns an index into which items may be inserted: this one, or a replacement for {@link #emptyIndex}. */
@@ -125,6 +131,30 @@ final class QueueMemory {
             largePayloads.disown(QueueMessageBlock.largePayload(message));
         }
         messages.free(message);
+    }
+
+    /** Removes and frees at most this many blocks of a retired index; false if nothing is left. */
+    boolean freeBlocks(PagedIndex blocks, int limit) {
+        long number = blocks.ceiling(0);
+        for (int i = 0; i < limit && number >= 0; i++) {
+            long block = blocks.get(number);
+            if (block != PagedIndex.RESERVED) {
+                free(block);
+            }
+            blocks.remove(number);
+            number = blocks.ceiling(number + 1);
+        }
+        return number >= 0;
+    }
+
+    /** Relocates a block for defragmentation, and returns false unless the index has it under this number. */
+    boolean tryRelocate(PagedIndex blocks, long number, long block) {
+        if (number < 0 || blocks.get(number) != block) {
+            return false;
+        }
+        blocks.updateAddress(number, QueueMessageBlockFactory.copyOf(this, block));
+        messages.free(block);
+        return true;
     }
 
     /**

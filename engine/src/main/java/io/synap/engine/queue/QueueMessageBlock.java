@@ -6,12 +6,16 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.oplog.Incarnations;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A message in one block. Stateless flyweight over the message's address, which is valid only under the shard's lock
  * and until the shard's next change. A deep queue stores most messages in a {@link PackedMessageChunk} instead, and
  * creates their blocks on demand.
+ *
+ * <p>The <em>outcome</em> of a keyed message has the same layout, with the result in place of the payload. Its state is
+ * DEAD, so a reader that can meet one asks {@link #outcomeStatus} first.
  *
  * <pre>
  *  0  u48  the lower bits of the id
@@ -22,16 +26,17 @@ import org.jspecify.annotations.Nullable;
  * 16  u32  payload length
  * 20  u32  number of the last delivery
  * 24  u16  deliveries since it was published or redriven
- * 26  u8   state (bits 0-3) and priority (bits 4-7)
+ * 26  u8   state (bits 0-2), {@link #setVariant variant} of the state (bit 3) and priority (bits 4-7)
  * 27  u8   flags
  * 28  i64  first state word. READY: see {@link ReadyMessageLinks}. DELAYED, WAITING: the earliest delivery
- *          time. LEASED: the lease deadline. DEAD: the dead letter number. With AT_TAIL: the id that it follows.
- *          With only OUT_OF_ORDER: when it became ready
+ *          time. LEASED: the lease deadline. DEAD: the number of the dead letter or outcome. With AT_TAIL:
+ *          the id that it follows. With only OUT_OF_ORDER: when it became ready
  * 36  i64  second state word. READY: see {@link ReadyMessageLinks}. LEASED: the consumer's number.
- *          With AT_TAIL: its requeue number
+ *          With AT_TAIL: its requeue number. An outcome: the time of the end, times 256, plus the status
  * 44  i64  TTL deadline, only with HAS_TTL
  *     u16  length, and the ordering key, only with HAS_KEY
  *     u32  length, and the headers, only with HAS_HEADERS
+ *     the {@link QueueMessageExtensionSection}, only with HAS_EXTENSION
  *     the {@link DeliveryHistory}, only with HAS_HISTORY
  *     payload, or the address of a large payload (i64), see {@link LargeValueAllocator}
  * </pre>
@@ -82,6 +87,11 @@ public final class QueueMessageBlock {
     /** The message is READY and was requeued at the tail, after messages that were published later. */
     static final int AT_TAIL = 1 << 6;
 
+    static final int HAS_EXTENSION = 1 << 7;
+
+    private static final int STATE_MASK = 7;
+    private static final int VARIANT = 8;
+
     private static final int DELIVERY_BITS = 20;
     private static final int DELIVERIES_MASK = (1 << DELIVERY_BITS) - 1;
     private static final long LOWER_ID_MASK = (1L << 48) - 1;
@@ -97,7 +107,48 @@ public final class QueueMessageBlock {
     }
 
     public static QueueMessageState state(long message) {
-        return QueueMessageState.ofCode(RawMemory.getByte(message + STATE_AND_PRIORITY_OFFSET) & 0xf);
+        return QueueMessageState.ofCode(stateCode(message));
+    }
+
+    static int stateCode(long message) {
+        return RawMemory.getByte(message + STATE_AND_PRIORITY_OFFSET) & STATE_MASK;
+    }
+
+    /** Whether it is WAITING until the leased message of its key ends. Until then it is in no ordering key's chain. */
+    public static boolean awaitsPredecessor(long message) {
+        return isVariantOf(message, QueueMessageState.WAITING);
+    }
+
+    /** Whether it was cancelled while it was LEASED. It only keeps its place in the limits, until the lease ends. */
+    public static boolean isCancelledLease(long message) {
+        return isVariantOf(message, QueueMessageState.LEASED);
+    }
+
+    public static boolean isOutcome(long block) {
+        return isVariantOf(block, QueueMessageState.DEAD);
+    }
+
+    private static boolean isVariantOf(long message, QueueMessageState state) {
+        return (RawMemory.getByte(message + STATE_AND_PRIORITY_OFFSET) & (STATE_MASK | VARIANT))
+                == (state.code() | VARIANT);
+    }
+
+    /** Returns how the message has ended, or null unless the block is an outcome. */
+    public static @Nullable QueueOutcomeStatus outcomeStatus(long block) {
+        return isOutcome(block) ? QueueOutcomeStatus.ofCode((int) secondStateWord(block) & 0xff) : null;
+    }
+
+    /** The number by which the stored outcomes of a queue are ordered. */
+    public static long outcomeNumber(long outcome) {
+        return firstStateWord(outcome);
+    }
+
+    /** When it became an outcome or a dead letter, in milliseconds since 1970; 0 for a live message. */
+    public static long endedMillis(long block) {
+        if (isOutcome(block)) {
+            return secondStateWord(block) >>> Byte.SIZE;
+        }
+        return state(block) == QueueMessageState.DEAD ? lastDeadLetteredMillis(block) : 0;
     }
 
     /** Returns the priority, from 0 to 9; 9 is delivered first. */
@@ -287,8 +338,30 @@ public final class QueueMessageBlock {
         RawMemory.putByte(message + FLAGS_OFFSET, (byte) (on ? flags | flag : flags & ~flag));
     }
 
+    /** Keeps the variant bit. */
     static void setState(long message, QueueMessageState state) {
-        RawMemory.putByte(message + STATE_AND_PRIORITY_OFFSET, (byte) (state.code() | priority(message) << 4));
+        long address = message + STATE_AND_PRIORITY_OFFSET;
+        RawMemory.putByte(address, (byte) ((RawMemory.getByte(address) & ~STATE_MASK) | state.code()));
+    }
+
+    /** Sets the bit of {@link #awaitsPredecessor}, {@link #isCancelledLease} and {@link #isOutcome}. */
+    static void setVariant(long message, boolean on) {
+        long address = message + STATE_AND_PRIORITY_OFFSET;
+        RawMemory.putByte(address, (byte) ((RawMemory.getByte(address) & ~VARIANT) | (on ? VARIANT : 0)));
+    }
+
+    /** Makes a block an outcome that has no number yet. */
+    static void setOutcome(long block, QueueOutcomeStatus status, long endedMillis) {
+        setState(block, QueueMessageState.DEAD);
+        setVariant(block, /* on= */ true);
+        setFirstStateWord(block, 0);
+        setSecondStateWord(block, endedMillis << Byte.SIZE | status.code());
+    }
+
+    /** Sets both counts of deliveries. */
+    static void setDeliveries(long message, int deliveries) {
+        RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, Math.clamp(deliveries, 0, DELIVERIES_MASK));
+        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.clamp(deliveries, 0, 0xffff));
     }
 
     /** Returns the word at offset 28, whose meaning depends on the state; see the class comment. */
@@ -357,14 +430,20 @@ public final class QueueMessageBlock {
         return hasFlag(message, HAS_ORDERING_KEY) ? address + 2 + RawMemory.getUnsignedShort(address) : address;
     }
 
+    /** The address of the {@link QueueMessageExtensionSection}, or where it would be. */
+    static long extensionAddress(long message) {
+        long address = headersAddress(message);
+        return hasFlag(message, HAS_HEADERS) ? address + 4 + RawMemory.getInt(address) : address;
+    }
+
     /** The address of the history, or where it would be. */
     static long historyAddress(long message) {
         // Fast path: a message without flags has no optional sections.
         if (RawMemory.getByte(message + FLAGS_OFFSET) == 0) {
             return message + HEADER_BYTES;
         }
-        long address = headersAddress(message);
-        return hasFlag(message, HAS_HEADERS) ? address + 4 + RawMemory.getInt(address) : address;
+        long address = extensionAddress(message);
+        return hasFlag(message, HAS_EXTENSION) ? address + RawMemory.getUnsignedShort(address) : address;
     }
 
     /** The used bytes of its block. */

@@ -3,12 +3,14 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.QueueSetting;
 
 /**
  * Allocates and fills the off-heap blocks of queue messages. Stateless.
  *
  * <p>A block has a header, the optional sections (i64 TTL deadline, ordering key with a u16 length, headers with a u32
- * length, delivery history), and the payload or its address; see {@link QueueMessageBlock}.
+ * length, extension, delivery history), and the payload or its address; see {@link QueueMessageBlock}.
  */
 final class QueueMessageBlockFactory {
     private QueueMessageBlockFactory() {}
@@ -17,10 +19,14 @@ final class QueueMessageBlockFactory {
     static long create(QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now) {
         long message = memory.allocateMessage(newMessage.blockBytes(queue));
         write(memory, newMessage, queue, id, now, message);
+        return freedOnRollback(memory, message);
+    }
+
+    private static long freedOnRollback(QueueMemory memory, long block) {
         if (memory.journal.isOpen()) {
-            memory.journal.add(() -> memory.free(message));
+            memory.journal.add(() -> memory.free(block));
         }
-        return message;
+        return block;
     }
 
     /** Like {@link #create}, but writes the block to this address. */
@@ -31,6 +37,7 @@ final class QueueMessageBlockFactory {
         int flags = (ttl > 0 ? QueueMessageBlock.HAS_TTL : 0)
                 | (newMessage.orderingKeyLength > 0 ? QueueMessageBlock.HAS_ORDERING_KEY : 0)
                 | (newMessage.headersLength > 0 ? QueueMessageBlock.HAS_HEADERS : 0)
+                | (newMessage.extensionBytes() > 0 ? QueueMessageBlock.HAS_EXTENSION : 0)
                 | (large ? QueueMessageBlock.LARGE : 0);
         QueueMessageBlock.putHeader(
                 message,
@@ -50,16 +57,116 @@ final class QueueMessageBlockFactory {
             RawMemory.copy(newMessage.orderingKey, writeAddress + 2, newMessage.orderingKeyLength);
             writeAddress += 2 + newMessage.orderingKeyLength;
         }
-        if (newMessage.headersLength > 0) {
-            RawMemory.putInt(writeAddress, newMessage.headersLength);
-            RawMemory.copy(newMessage.headers, writeAddress + 4, newMessage.headersLength);
-            writeAddress += 4 + newMessage.headersLength;
+        writeAddress = putHeaders(writeAddress, newMessage.headers, newMessage.headersLength);
+        if ((flags & QueueMessageBlock.HAS_EXTENSION) != 0) {
+            writeAddress = newMessage.extension.write(writeAddress, /* deliveryNumber= */ 0);
         }
-        if (large) {
-            RawMemory.putLong(writeAddress, allocateLargePayload(memory, newMessage.payload, newMessage.payloadLength));
+        putPayload(memory, writeAddress, newMessage.payload, newMessage.payloadLength);
+    }
+
+    /** Writes the section of the headers, unless there are none, and returns the address after it. */
+    private static long putHeaders(long target, long headers, int length) {
+        if (length == 0) {
+            return target;
+        }
+        RawMemory.putInt(target, length);
+        RawMemory.copy(headers, target + 4, length);
+        return target + 4 + length;
+    }
+
+    private static void putPayload(QueueMemory memory, long target, long payload, int length) {
+        if (isLarge(length)) {
+            RawMemory.putLong(target, allocateLargePayload(memory, payload, length));
         } else {
-            RawMemory.copy(newMessage.payload, writeAddress, newMessage.payloadLength);
+            RawMemory.copy(payload, target, length);
         }
+    }
+
+    private static boolean isLarge(int payloadLength) {
+        return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
+    }
+
+    /** Returns a copy of a message with another extension section. The old block is not freed. */
+    static long withExtension(QueueMemory memory, long message, QueueMessageExtensionFields fields) {
+        int headBytes = (int) (QueueMessageBlock.extensionAddress(message) - message);
+        long history = QueueMessageBlock.historyAddress(message);
+        int tailBytes = QueueMessageBlock.length(message) - (int) (history - message);
+        long copy = allocateReplacement(memory, message, headBytes + fields.bytes() + tailBytes);
+        RawMemory.copy(message, copy, headBytes);
+        QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_EXTENSION, /* on= */ true);
+        RawMemory.copy(history, fields.write(copy + headBytes, QueueMessageBlock.deliveryNumber(message)), tailBytes);
+        return copy;
+    }
+
+    private static long allocateReplacement(QueueMemory memory, long message, int bytes) {
+        long copy = memory.messages.allocate(bytes);
+        if (memory.journal.isOpen()) {
+            // The journal keeps the old block, so a message that changes repeatedly takes more and more memory.
+            memory.journal.add(() -> memory.messages.free(copy), QueueMessageBlock.length(message));
+        }
+        return copy;
+    }
+
+    /** Returns a block for the outcome of a keyed message, which {@link QueueMessageBlock#setOutcome} finishes. */
+    static long outcomeOf(
+            QueueMemory memory, long message, QueueMessageExtensionFields fields, long result, int resultLength) {
+        int headBytes = (int) (QueueMessageBlock.extensionAddress(message) - message);
+        long history = QueueMessageBlock.historyAddress(message);
+        int historyBytes = (int) (QueueMessageBlock.payload(message) - history);
+        long outcome = memory.allocateMessage(
+                headBytes + fields.bytes() + historyBytes + (isLarge(resultLength) ? 8 : resultLength));
+        RawMemory.copy(message, outcome, headBytes);
+        QueueMessageBlock.setFlag(outcome, QueueMessageBlock.OUT_OF_ORDER | QueueMessageBlock.AT_TAIL, /* on= */ false);
+        long at = fields.write(outcome + headBytes, QueueMessageBlock.deliveryNumber(message));
+        RawMemory.copy(history, at, historyBytes);
+        return withResult(memory, outcome, result, resultLength);
+    }
+
+    /** Like {@link #outcomeOf}, for a STORE_OUTCOME. The reader is at its error, which the headers and the result follow. */
+    static long storedOutcome(
+            Queue queue,
+            long id,
+            int deliveries,
+            long publishedMillis,
+            QueueMessageExtensionFields fields,
+            OperationBodyReader body) {
+        long error = body.nextBytesAddress();
+        int errorLength = ErrorTextTruncator.truncatedLength(error, body.lastBytesLength());
+        long headers = body.nextBytesAddress();
+        int headersLength = body.lastBytesLength();
+        long result = body.nextBytesAddress();
+        int resultLength = body.lastBytesLength();
+        long outcome = queue.memory.allocateMessage(QueueMessageBlock.HEADER_BYTES
+                + (headersLength > 0 ? 4 + headersLength : 0)
+                + fields.bytes()
+                + (errorLength > 0 ? DeliveryHistory.HEADER_BYTES + errorLength : 0)
+                + (isLarge(resultLength) ? 8 : resultLength));
+        int flags = QueueMessageBlock.HAS_EXTENSION
+                | (headersLength > 0 ? QueueMessageBlock.HAS_HEADERS : 0)
+                | (errorLength > 0 ? QueueMessageBlock.HAS_HISTORY : 0);
+        QueueMessageBlock.putHeader(
+                outcome,
+                id,
+                queue.number,
+                publishedMillis,
+                /* maxDeliveries= */ 0,
+                /* payloadLength= */ 0,
+                QueueMessageBlock.priorityAndFlags((int) queue.setting(QueueSetting.DEFAULT_PRIORITY), flags));
+        QueueMessageBlock.setDeliveries(outcome, deliveries);
+        long section = putHeaders(outcome + QueueMessageBlock.HEADER_BYTES, headers, headersLength);
+        long history = fields.write(section, QueueMessageBlock.deliveryNumber(outcome));
+        if (errorLength > 0) {
+            DeliveryHistory.clear(history);
+            DeliveryHistory.putError(history, error, errorLength);
+        }
+        return withResult(queue.memory, outcome, result, resultLength);
+    }
+
+    private static long withResult(QueueMemory memory, long outcome, long result, int length) {
+        QueueMessageBlock.setFlag(outcome, QueueMessageBlock.LARGE, isLarge(length));
+        QueueMessageBlock.setPayloadLength(outcome, length);
+        putPayload(memory, QueueMessageBlock.payload(outcome), result, length);
+        return freedOnRollback(memory, outcome);
     }
 
     static long allocateLargePayload(QueueMemory memory, long payload, int length) {
@@ -107,11 +214,7 @@ final class QueueMessageBlockFactory {
         int newHistoryBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;
         int bytesBeforeHistory = (int) (oldHistory - message);
         int bytesAfterHistory = QueueMessageBlock.length(message) - bytesBeforeHistory - oldHistoryBytes;
-        long copy = memory.messages.allocate(bytesBeforeHistory + newHistoryBytes + bytesAfterHistory);
-        if (memory.journal.isOpen()) {
-            // The journal keeps the old block, so a message that fails repeatedly takes more and more memory.
-            memory.journal.add(() -> memory.messages.free(copy), QueueMessageBlock.length(message));
-        }
+        long copy = allocateReplacement(memory, message, bytesBeforeHistory + newHistoryBytes + bytesAfterHistory);
         RawMemory.copy(message, copy, bytesBeforeHistory);
         QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, /* on= */ true);
         long history = copy + bytesBeforeHistory;

@@ -12,9 +12,6 @@ import io.synap.protocol.oplog.OperationType;
  * payload inlined in place of its 8-byte address. Confined to its shard's lock.
  */
 final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
-    /** The header byte whose low four bits are the message's state. */
-    private static final int STATE_OFFSET = 26;
-
     private final byte[] queueName;
     private final QueueMemory memory;
 
@@ -123,7 +120,7 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
     /** The length of everything before the payload; it reads nothing after the given length. */
     private static int headLength(long source, int length) {
         check(length >= QueueMessageBlock.HEADER_BYTES);
-        check((RawMemory.getByte(source + STATE_OFFSET) & 0xf) < QueueMessageState.COUNT);
+        check(QueueMessageBlock.stateCode(source) < QueueMessageState.COUNT);
         check(QueueMessageBlock.priority(source) < ReadyMessages.PRIORITIES);
         OperationBodyReader body = new OperationBodyReader()
                 .wrap(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
@@ -135,6 +132,11 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         }
         if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_HEADERS)) {
             var _ = body.nextBytesAddress();
+        }
+        if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_EXTENSION)) {
+            int sectionBytes = body.getByte() | body.getByte() << Byte.SIZE;
+            check(sectionBytes > QueueMessageExtensionSection.HEADER_BYTES);
+            body.skip(sectionBytes - Short.BYTES);
         }
         int head = (int) (body.position() - source);
         if (QueueMessageBlock.hasFlag(source, QueueMessageBlock.HAS_HISTORY)) {

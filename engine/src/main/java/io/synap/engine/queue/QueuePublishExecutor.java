@@ -2,16 +2,19 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
 import io.synap.protocol.oplog.OperationFlags;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import io.synap.protocol.oplog.QueueSetting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes PUBLISH on a queue: checks the capacity, skips duplicates and adds the messages. A full queue rejects the
- * operation or, if its OVERFLOW setting is not 0, dead-letters its oldest messages. Confined to its shard's lock.
+ * Executes PUBLISH on a queue: checks the capacity, skips duplicates, and adds or replaces the messages. A full queue
+ * rejects the operation or, if its OVERFLOW setting is not 0, dead-letters its oldest messages. Confined to its
+ * shard's lock.
  */
 final class QueuePublishExecutor {
     /** The maximum messages dropped per operation, so that a lowered limit is reached gradually. */
@@ -75,9 +78,11 @@ final class QueuePublishExecutor {
         body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (findOriginalId(queue, now) == 0) {
-                count++;
-                bytes += newMessage.bytes(queue) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
+            if (findDuplicate(queue, now) == 0) {
+                long replaced = findReplaced(queue);
+                count += replaced == 0 ? 1 : 0;
+                bytes += addedBytes(queue, replaced) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
+                bytes += newMessage.extension.keyLength > 0 ? QueueMemory.INDEX_ITEM_BYTES : 0;
             }
         }
         return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !mayExceedLimits(operation)
@@ -120,25 +125,69 @@ final class QueuePublishExecutor {
         }
     }
 
-    /** Publishes the current message and returns its id. For a duplicate, returns the negated id of the original. */
+    /** Publishes the current message, and returns its {@link QueuePublishResult}. */
     private long publishCurrentMessage(Queue queue, long now) {
-        long originalId = findOriginalId(queue, now);
-        if (originalId != 0) {
+        long duplicate = findDuplicate(queue, now);
+        if (duplicate != 0) {
             queue.increment(QueueCounter.DEDUPLICATED, 1);
-            return -originalId;
+            return duplicate;
         }
-        long id = queue.nextId++;
+        long replaced = findReplaced(queue);
+        if (replaced == 0) {
+            long id = queue.nextId++;
+            add(queue, id, /* mayPack= */ true, now);
+            return id;
+        }
+        // With the id, the message keeps its place in the queue, so that frequent replacements cannot starve it. But
+        // receipts must not repeat, and the deduplication index needs increasing ids.
+        boolean keepsId = QueueMessageBlock.deliveryNumber(replaced) == 0 && newMessage.dedupIdLength == 0;
+        long replacedId = QueueMessageBlock.id(replaced);
+        QueueMessageTerminator.supersede(queue, queue.backlog.getForChange(replacedId), keepsId, now);
+        long id = keepsId ? replacedId : queue.nextId++;
+        add(queue, id, !keepsId, now);
+        return QueuePublishResult.replacement(id);
+    }
+
+    /**
+     * Returns the waiting message that the current one replaces, or 0. It may be a copy. If it was never delivered, the
+     * current message continues its series.
+     */
+    private long findReplaced(Queue queue) {
+        QueueMessageExtensionFields extension = newMessage.extension;
+        long newest = newMessage.replaces() ? queue.backlog.findByKey(extension.key, extension.keyLength) : 0;
+        if (newest == 0 || QueueMessageBlock.state(newest) == QueueMessageState.LEASED) {
+            return 0;
+        }
+        if (QueueMessageBlock.deliveryNumber(newest) == 0) {
+            extension.seriesStartMillis = QueueMessageExtensionSection.seriesStartMillis(newest);
+        }
+        return newest;
+    }
+
+    /** The size of the current message, beyond that of the message that it replaces, if any. */
+    private long addedBytes(Queue queue, long replaced) {
+        return Math.max(0, newMessage.bytes(queue) - (replaced == 0 ? 0 : QueueMessageBlock.bytes(replaced)));
+    }
+
+    private void add(Queue queue, long id, boolean mayPack, long now) {
         long window = queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS);
         if (newMessage.dedupIdLength > 0 && window > 0) {
             queue.ownDedup()
                     .add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
-        if (!tryAddPacked(queue, id, now)) {
-            long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
-            queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);
-        }
         queue.increment(QueueCounter.PUBLISHED, 1);
-        return id;
+        // A waiting message of the key has been removed by now, so any other one is leased.
+        boolean isSuccessor = newMessage.replaces()
+                && queue.backlog.findByKey(newMessage.extension.key, newMessage.extension.keyLength) != 0;
+        if (mayPack && !isSuccessor && tryAddPacked(queue, id, now)) {
+            return;
+        }
+        long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
+        if (isSuccessor) {
+            queue.backlog.addSuccessor(message, newMessage.notBefore(now));
+        } else {
+            queue.backlog.add(message, newMessage.notBefore(now), now);
+        }
     }
 
     /** Packs the current message if many others will be delivered before it. */
@@ -167,12 +216,13 @@ final class QueuePublishExecutor {
         body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (findOriginalId(queue, now) == 0) {
-                count++;
-                bytes += newMessage.bytes(queue);
+            if (findDuplicate(queue, now) == 0) {
+                long replaced = findReplaced(queue);
+                count += replaced == 0 ? 1 : 0;
+                bytes += addedBytes(queue, replaced);
             }
         }
-        if (count == 0) {
+        if (bytes == 0) {
             return null;
         }
         if (exceeds(count, depthMax) || exceeds(bytes, bytesMax)) {
@@ -183,7 +233,7 @@ final class QueuePublishExecutor {
         // messages only if the operation asks to drop in id order.
         long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
-        return exceeds(depth + count, depthMax) || exceeds(retainedBytes + bytes, bytesMax)
+        return (count > 0 && exceeds(depth + count, depthMax)) || exceeds(retainedBytes + bytes, bytesMax)
                 ? ErrorCode.QUEUE_FULL
                 : null;
     }
@@ -192,10 +242,27 @@ final class QueuePublishExecutor {
         return limit > 0 && number > limit;
     }
 
-    /** Returns the id of the message that the current message duplicates, or 0. */
-    private long findOriginalId(Queue queue, long now) {
-        return newMessage.dedupIdLength == 0 || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
+    /** Returns the {@link QueuePublishResult} of the current message if it is a duplicate, otherwise 0. */
+    private long findDuplicate(Queue queue, long now) {
+        QueueMessageExtensionFields extension = newMessage.extension;
+        long known = extension.keyLength == 0 || newMessage.replaces()
                 ? 0
-                : queue.dedup.findMessageId(queue, newMessage.dedupId, newMessage.dedupIdLength, now);
+                : queue.findByKey(extension.key, extension.keyLength);
+        if (known != 0 && QueueMessageBlock.outcomeStatus(known) != QueueOutcomeStatus.CANCELLED) {
+            return QueuePublishResult.duplicateOf(QueueMessageBlock.id(known));
+        }
+        // After a cancellation, the record of an earlier message of the key must not block that key either.
+        if (newMessage.dedupIdLength == 0
+                || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
+                || (known != 0 && isKeyAlsoDedupId())) {
+            return 0;
+        }
+        long originalId = queue.dedup.findMessageId(queue, newMessage.dedupId, newMessage.dedupIdLength, now);
+        return originalId == 0 ? 0 : QueuePublishResult.duplicateOf(originalId);
+    }
+
+    private boolean isKeyAlsoDedupId() {
+        return newMessage.dedupIdLength == newMessage.extension.keyLength
+                && RawMemory.contentEquals(newMessage.dedupId, newMessage.extension.key, newMessage.dedupIdLength);
     }
 }

@@ -71,7 +71,7 @@ final class QueueReceiveExecutor {
             if (message == 0) {
                 break;
             }
-            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.idEpoch());
+            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.idEpoch(), now);
             queue.consumers.incrementInFlight(consumer);
             sink.value(message);
             delivered++;
@@ -89,9 +89,9 @@ final class QueueReceiveExecutor {
                 break;
             }
             queue.backlog.remove(message, now);
-            QueueMessageBlock.countDelivery(message, queue.idEpoch());
+            queue.backlog.countDelivery(message, queue.idEpoch(), now);
             sink.value(message);
-            queue.freeRemovedMessage(message);
+            QueueMessageTerminator.complete(queue, message, now);
             delivered++;
         }
         queue.countDeliveries(delivered, now);

@@ -22,6 +22,10 @@ final class QueueTimerProcessor {
             DeliveryFailureHandler.dropOldestDeadLetter(queue);
             processed++;
         }
+        while (processed < limit && queue.outcomes.nextExpiry(queue) <= now) {
+            queue.outcomes.dropOldest();
+            processed++;
+        }
         DeadLetterRedrive redrive = queue.redrives.firstDue(now);
         if (redrive != null && processed < limit) {
             processed += DeliveryFailureHandler.redrive(queue, redrive, limit - processed, now);
@@ -51,6 +55,10 @@ final class QueueTimerProcessor {
     }
 
     private static void expireLease(Queue queue, long message, long now) {
+        if (QueueMessageBlock.isCancelledLease(message)) {
+            QueueMessageTerminator.endCancelledLease(queue, message, now);
+            return;
+        }
         queue.increment(QueueCounter.LEASES_EXPIRED, 1);
         queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
         DeliveryFailureHandler.onLeaseEnded(

@@ -13,6 +13,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * The state machine for the queues of a shard. Confined to the shard's lock, except {@link #usedBytes} and
  * {@link #count}.
  *
- * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive or ack
- * executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
+ * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive, ack or
+ * adopt executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
  * Lease expiry, delays, TTLs, redrives and the reopening of rate windows run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
@@ -66,6 +67,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private final QueuePublishExecutor publisher = new QueuePublishExecutor();
     private final QueueReceiveExecutor receiver = new QueueReceiveExecutor();
     private final QueueAckExecutor ackExecutor = new QueueAckExecutor();
+    private final QueueAdoptExecutor adoptExecutor = new QueueAdoptExecutor();
     private volatile int count;
 
     public ShardQueueStore(ShardResources resources) {
@@ -77,6 +79,11 @@ public final class ShardQueueStore implements DataTypeStore {
         queues = new NameTable<>(resources.hashSeed());
         tombstones = new DeletedQueueTombstones(memory.units, journal);
         schedule = new OrderedIndex(memory.nodes);
+    }
+
+    /** Sets the only listener, which is given this number of the shard. */
+    public void setListener(int shard, QueueListener listener) {
+        memory.events.setListener(shard, listener);
     }
 
     /** The queue with this name, null if there is none. */
@@ -128,13 +135,34 @@ public final class ShardQueueStore implements DataTypeStore {
             return;
         }
         boolean wasAtLimit = queue.isAtDeliveryLimit();
+        dispatch(queue, operation, now, outcome, sink);
+        // Under a limit, an operation can unblock a consumer even if no message became ready.
+        boolean mayReceiveMore = wasAtLimit || (outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0);
+        rescheduleAndNotify(queue, outcome.applied() && mayReceiveMore);
+    }
+
+    private void dispatch(Queue queue, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
+        byte type = EncodedOperation.type(operation);
+        boolean isExtended = EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED);
         switch (type) {
             case OperationType.QUEUE_PUBLISH -> publisher.publish(queue, operation, now, outcome);
             case OperationType.QUEUE_RECEIVE -> receiver.receive(queue, count, operation, now, outcome, sink);
-            case OperationType.QUEUE_ACK -> ackExecutor.ack(queue, operation, now, outcome);
+            case OperationType.QUEUE_ACK -> {
+                if (isExtended) {
+                    ackExecutor.complete(queue, operation, now, outcome);
+                } else {
+                    ackExecutor.ack(queue, operation, now, outcome);
+                }
+            }
             case OperationType.QUEUE_NACK -> ackExecutor.nack(queue, operation, now, outcome);
             case OperationType.QUEUE_REJECT -> ackExecutor.reject(queue, operation, now, outcome);
-            case OperationType.QUEUE_EXTEND -> ackExecutor.extend(queue, operation, now, outcome);
+            case OperationType.QUEUE_EXTEND -> {
+                if (isExtended) {
+                    ackExecutor.annotate(queue, operation, outcome);
+                } else {
+                    ackExecutor.extend(queue, operation, now, outcome);
+                }
+            }
             case OperationType.QUEUE_REDRIVE -> {
                 if (QueueOperationCodec.promotes(operation)) {
                     ackExecutor.promote(queue, operation, now, outcome);
@@ -146,11 +174,10 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_PURGE -> purge(queue, operation, now, outcome);
             case OperationType.QUEUE_BEGIN_REDRIVE -> beginRedrive(queue, operation, now, outcome);
             case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
+            case OperationType.QUEUE_ADOPT -> adoptExecutor.adopt(queue, operation, outcome);
+            case OperationType.QUEUE_STORE_OUTCOME -> adoptExecutor.storeOutcome(queue, operation, now, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         }
-        // Under a limit, an operation can unblock a consumer even if no message became ready.
-        boolean mayReceiveMore = wasAtLimit || (outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0);
-        rescheduleAndNotify(queue, outcome.applied() && mayReceiveMore);
     }
 
     /** Saves the queue's fields to the open images and to the undo journal. */
@@ -265,6 +292,7 @@ public final class ShardQueueStore implements DataTypeStore {
         queue.close();
         tombstones.add(queue, sequence);
         remove(queue);
+        memory.events.emptied(queue);
     }
 
     private void remove(Queue queue) {
@@ -285,6 +313,7 @@ public final class ShardQueueStore implements DataTypeStore {
         int flags = body.wrap(operation).getByte();
         long purged = queue.purge(PurgeScope.ofCode(flags), (flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0, now);
         if (purged > 0) {
+            memory.events.emptied(queue);
             outcome.markApplied(0);
         }
         outcome.setNumber(purged);
@@ -400,7 +429,10 @@ public final class ShardQueueStore implements DataTypeStore {
             }
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
                 long source = QueueMessageImageCodec.checkedMessage(item);
-                if (QueueMessageBlock.state(source) == QueueMessageState.DEAD) {
+                if (QueueMessageBlock.isOutcome(source)) {
+                    check(QueueMessageExtensionSection.hasKey(source), "an outcome has no key");
+                    queue.ownOutcomes().insert(QueueMessageImageCodec.restore(memory, source));
+                } else if (QueueMessageBlock.state(source) == QueueMessageState.DEAD) {
                     queue.ownDeadLetters().restore(QueueMessageImageCodec.restore(memory, source));
                 } else {
                     queue.backlog.restore(source);
@@ -456,8 +488,8 @@ public final class ShardQueueStore implements DataTypeStore {
     private void relocateMessage(long block) {
         int number = QueueMessageBlock.queueNumber(block);
         Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
-        if (queue != null && !queue.backlog.tryRelocate(block)) {
-            var _ = queue.deadLetters.move(block);
+        if (queue != null && !queue.backlog.tryRelocate(block) && !queue.deadLetters.move(block)) {
+            var _ = queue.outcomes.tryRelocate(block);
         }
     }
 

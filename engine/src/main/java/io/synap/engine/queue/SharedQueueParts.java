@@ -22,6 +22,7 @@ final class SharedQueueParts {
     final QueueConsumerTable noConsumers;
     final DeduplicationIndex noDedupIds;
     final DeadLetterStore noDeadLetters;
+    final QueueOutcomeStore noOutcomes;
     final QueueRedriveRegistry noRedrives = new QueueRedriveRegistry();
 
     /** The settings that were last used, by their hash. */
@@ -32,6 +33,7 @@ final class SharedQueueParts {
         noConsumers = new QueueConsumerTable(memory.hashSeed, memory.journal);
         noDedupIds = new DeduplicationIndex(memory, NO_NAME);
         noDeadLetters = new DeadLetterStore(memory, new QueueMessageImageCodec(NO_NAME, memory));
+        noOutcomes = new QueueOutcomeStore(memory, new QueueMessageImageCodec(NO_NAME, memory));
     }
 
     static long[] defaultSettings() {

@@ -99,7 +99,12 @@ final class QueueReferenceModel {
                 exists = false;
             }
             case QueueOperation.Configure ignored -> throw new AssertionError("done before");
-            case QueueOperation.BeginRedrive _, QueueOperation.EndRedrive _ -> throw new AssertionError("not modelled");
+            case QueueOperation.BeginRedrive _,
+                    QueueOperation.EndRedrive _,
+                    QueueOperation.Complete _,
+                    QueueOperation.Annotate _,
+                    QueueOperation.Adopt _,
+                    QueueOperation.StoreOutcome _ -> throw new AssertionError("not modelled");
         }
     }
 
