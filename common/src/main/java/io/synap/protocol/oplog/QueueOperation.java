@@ -149,8 +149,12 @@ public sealed interface QueueOperation extends Operation {
         }
     }
 
-    /** Replaces the annotation of a leased message with a key. The next delivery clears it. */
-    record Annotate(Bytes queue, Receipt receipt, Bytes annotation) implements QueueOperation {
+    /**
+     * Replaces the annotation of a leased message with a key. The next delivery clears it.
+     *
+     * @param result unless it is empty, the result for an ack that brings none; it lasts as long as the lease
+     */
+    record Annotate(Bytes queue, Receipt receipt, Bytes annotation, Bytes result) implements QueueOperation {
         public Annotate {
             QueueMessageExtension.checkLength(annotation, QueueMessageExtension.ANNOTATION_BYTES_MAX);
         }

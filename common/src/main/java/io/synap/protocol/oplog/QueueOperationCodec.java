@@ -26,7 +26,7 @@ import java.util.Map;
  * QUEUE_NACK           i64 delay, bytes error, receipts
  * QUEUE_REJECT         bytes error, receipts
  * QUEUE_EXTEND         i64 lease, receipts
- *                      with {@link OperationFlags#EXTENDED}: one receipt, short bytes annotation
+ *                      with {@link OperationFlags#EXTENDED}: one receipt, short bytes annotation, bytes result
  * QUEUE_REDRIVE        for each message: i64 id, and {@link #WITHOUT_TTL} or {@link #PROMOTES}
  * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_CONCURRENTLY}, bytes error, i64 died from, i64 died before,
  *                      i64 maximum number of messages, i32 per second
@@ -171,7 +171,7 @@ public final class QueueOperationCodec {
                     case QueueOperation.Complete complete ->
                         complete.annotation().length() + complete.result().length();
                     case QueueOperation.Annotate annotate ->
-                        annotate.annotation().length();
+                        annotate.annotation().length() + annotate.result().length();
                     case QueueOperation.Adopt adopt ->
                         adopt.key().length()
                                 + adopt.origin().length()
@@ -254,7 +254,8 @@ public final class QueueOperationCodec {
             }
             case QueueOperation.Complete complete ->
                 putAnnotation(writer, complete.receipt(), complete.annotation()).putBytes(complete.result());
-            case QueueOperation.Annotate annotate -> putAnnotation(writer, annotate.receipt(), annotate.annotation());
+            case QueueOperation.Annotate annotate ->
+                putAnnotation(writer, annotate.receipt(), annotate.annotation()).putBytes(annotate.result());
             case QueueOperation.Adopt adopt -> putAdopt(writer, adopt);
             case QueueOperation.StoreOutcome store -> putStoreOutcome(writer, store);
             case QueueOperation.Delete ignored -> {}
@@ -392,7 +393,7 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
             case OperationType.QUEUE_EXTEND ->
                 isExtended
-                        ? new QueueOperation.Annotate(queue, readReceipt(body), body.getShortBytes())
+                        ? new QueueOperation.Annotate(queue, readReceipt(body), body.getShortBytes(), readBytes(body))
                         : new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
             case OperationType.QUEUE_REDRIVE ->
                 promotes(operation)

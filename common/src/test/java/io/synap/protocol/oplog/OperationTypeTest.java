@@ -13,6 +13,9 @@ final class OperationTypeTest {
     /** The types that no release knows. */
     private static final Set<Integer> FREE_TYPES = Set.of(78, 79);
 
+    private static final Set<Byte> TYPES_OF_LEVEL_10 =
+            Set.of(OperationType.QUEUE_ADOPT, OperationType.QUEUE_STORE_OUTCOME);
+
     private static Map<String, Byte> types() throws IllegalAccessException {
         Map<String, Byte> types = new TreeMap<>();
         for (Field field : OperationType.class.getFields()) {
@@ -29,11 +32,11 @@ final class OperationTypeTest {
     }
 
     @Test
-    void onlyATypeThatNoReleaseKnowsNeedsALaterFeatureLevel() {
+    void onlyATypeThatTheLowestLevelLacksNeedsALaterFeatureLevel() {
         for (byte type = OperationType.SET; type < OperationType.IMAGE_FIRST; type++) {
             assertThat(OperationType.featureLevel(type) > OperationType.FEATURE_LEVEL_MIN)
                     .as("type %d needs a later level", type)
-                    .isEqualTo(FREE_TYPES.contains((int) type));
+                    .isEqualTo(FREE_TYPES.contains((int) type) || TYPES_OF_LEVEL_10.contains(type));
         }
     }
 

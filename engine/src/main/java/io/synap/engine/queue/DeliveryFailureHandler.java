@@ -44,6 +44,7 @@ final class DeliveryFailureHandler {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
+        queue.stagedResults.drop(message);
         if (queue.backlog.successorOf(message) != 0) {
             QueueMessageTerminator.supersede(queue, message, /* passesId= */ false, now);
             return;
@@ -135,6 +136,7 @@ final class DeliveryFailureHandler {
             queue.redrives.onDeadLetteredAgain(DeliveryHistory.job(QueueMessageBlock.historyAddress(message)));
         }
         queue.backlog.remove(message, now);
+        queue.stagedResults.drop(message);
         queue.increment(QueueCounter.DEAD_LETTERED, 1);
         long deadLettersMax = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
         boolean hasKey = QueueMessageExtensionSection.hasKey(message);

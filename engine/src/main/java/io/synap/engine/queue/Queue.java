@@ -79,6 +79,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     QueueBacklog backlog;
     DeadLetterStore deadLetters;
     QueueOutcomeStore outcomes;
+    StagedResultStore stagedResults;
 
     /** Identifies the queue within the shard; 0 until it is read from an image. */
     int number;
@@ -125,6 +126,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         private final QueueBacklog savedBacklog = backlog;
         private final DeadLetterStore savedDeadLetters = deadLetters;
         private final QueueOutcomeStore savedOutcomes = outcomes;
+        private final StagedResultStore savedStagedResults = stagedResults;
         private final long savedNextId = nextId;
         private final long savedNextDeadLetterNumber = nextDeadLetterNumber;
         private final long savedNextDedupNumber = nextDedupNumber;
@@ -141,6 +143,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             backlog = savedBacklog;
             deadLetters = savedDeadLetters;
             outcomes = savedOutcomes;
+            stagedResults = savedStagedResults;
             nextId = savedNextId;
             nextDeadLetterNumber = savedNextDeadLetterNumber;
             nextDedupNumber = savedNextDedupNumber;
@@ -163,6 +166,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         backlog = new QueueBacklog(memory, imageCodec);
         deadLetters = shared.noDeadLetters;
         outcomes = shared.noOutcomes;
+        stagedResults = shared.noStagedResults;
     }
 
     @Override
@@ -234,6 +238,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             deadLetters = new DeadLetterStore(memory, imageCodec);
         }
         return deadLetters;
+    }
+
+    StagedResultStore ownStagedResults() {
+        if (stagedResults == shared.noStagedResults) {
+            stagedResults = new StagedResultStore(memory, imageCodec);
+        }
+        return stagedResults;
     }
 
     QueueOutcomeStore ownOutcomes() {
@@ -354,7 +365,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** The logical bytes of its messages, dead letters, outcomes and indexes. */
     public long usedBytes() {
-        return backlog.usedBytes() + deadLetters.usedBytes() + outcomes.usedBytes() + dedup.usedBytes();
+        return backlog.usedBytes()
+                + deadLetters.usedBytes()
+                + outcomes.usedBytes()
+                + stagedResults.usedBytes()
+                + dedup.usedBytes();
     }
 
     /** The earliest time at which one of the READY messages became ready, in milliseconds since 1970; 0 without one. */
@@ -445,6 +460,16 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     boolean hasLiveMessageFor(long deadLetter) {
         int length = QueueMessageExtensionSection.keyLength(deadLetter);
         return length > 0 && backlog.findByKey(QueueMessageExtensionSection.key(deadLetter), length) != 0;
+    }
+
+    /** The outcome of the message with this id; 0 if there is none. */
+    public long findOutcome(long id) {
+        return id <= 0 ? 0 : outcomes.findById(id);
+    }
+
+    /** A block whose payload is the result that the consumer of this LEASED message has reported; 0 if there is none. */
+    public long stagedResultOf(long message) {
+        return stagedResults.blocks.get(QueueMessageBlock.id(message));
     }
 
     public long outcomeCount() {
@@ -579,6 +604,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         if (scope == PurgeScope.ALL) {
             consumers = shared.noConsumers;
             replaceBacklog(new QueueBacklog(memory, imageCodec));
+            retireStagedResults();
         } else if (scope == PurgeScope.READY && (backlog.size() - leased) * LEASE_TRANSFERS_PER_REMOVAL <= leased) {
             // Nearly all messages are leased, so removing the others one by one is cheaper than replacing the backlog.
             removeUnleased(now);
@@ -620,10 +646,18 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
     }
 
+    private void retireStagedResults() {
+        if (stagedResults != shared.noStagedResults) {
+            stagedResults.retire();
+            stagedResults = shared.noStagedResults;
+        }
+    }
+
     /** Retires all of the queue's data, which is then freed incrementally. */
     void close() {
         backlog.retire();
         retireDeadLetters();
+        retireStagedResults();
         if (outcomes != shared.noOutcomes) {
             outcomes.retire();
         }
@@ -648,6 +682,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             checkRestored(deadLetters.get(letter));
         }
         outcomes.blocks.forEachBlock(this::checkRestored);
+        stagedResults.blocks.forEachBlock(this::checkRestored);
         backlog.ready().forEachPackedChunk(chunk -> checkRestored(chunk, PackedMessageChunk.lastId(chunk)));
         backlog.forEachUnpacked(message -> {
             checkRestored(message);

@@ -74,7 +74,9 @@ final class QueueAckExecutor {
             fields.annotationLength = body.lastBytesLength();
         }
         long result = body.nextBytesAddress();
-        return QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result, body.lastBytesLength());
+        return body.lastBytesLength() > 0
+                ? QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result, body.lastBytesLength())
+                : QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, queue.stagedResultOf(message));
     }
 
     void annotate(Queue queue, long operation, OperationOutcome outcome) {
@@ -84,6 +86,12 @@ final class QueueAckExecutor {
             QueueMessageExtensionFields fields = queue.memory.extensionFields;
             fields.copyFrom(message);
             fields.readAnnotation(body);
+            long result = body.nextBytesAddress();
+            if (body.lastBytesLength() > 0) {
+                queue.stagedResults.drop(message);
+                queue.ownStagedResults()
+                        .add(QueueMessageBlockFactory.stagedResult(queue, currentId, result, body.lastBytesLength()));
+            }
             queue.backlog.replaceBlock(message, QueueMessageBlockFactory.withExtension(queue.memory, message, fields));
         } else if (message != 0) {
             error = ErrorCode.MESSAGE_NOT_FOUND;

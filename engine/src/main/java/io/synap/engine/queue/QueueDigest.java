@@ -35,6 +35,7 @@ final class QueueDigest {
             digest = ofMessage(queue, backlog.get(id), digest, range);
         }
         digest = ofBlocks(queue, queue.deadLetters.letters, digest, range);
+        digest = ofBlocks(queue, queue.stagedResults.blocks, digest, range);
         if (queue.outcomes.nextNumber > 1) {
             digest = ofBlocks(queue, queue.outcomes.blocks, KeyHash.mix(digest, queue.outcomes.nextNumber), range);
         }

@@ -128,6 +128,11 @@ public final class QueueMessageBlock {
         return isVariantOf(block, QueueMessageState.DEAD);
     }
 
+    /** Whether the block belongs to the {@link StagedResultStore}. */
+    static boolean isStagedResult(long block) {
+        return isVariantOf(block, QueueMessageState.READY);
+    }
+
     private static boolean isVariantOf(long message, QueueMessageState state) {
         return (RawMemory.getByte(message + STATE_AND_PRIORITY_OFFSET) & (STATE_MASK | VARIANT))
                 == (state.code() | VARIANT);
@@ -344,7 +349,7 @@ public final class QueueMessageBlock {
         RawMemory.putByte(address, (byte) ((RawMemory.getByte(address) & ~STATE_MASK) | state.code()));
     }
 
-    /** Sets the bit of {@link #awaitsPredecessor}, {@link #isCancelledLease} and {@link #isOutcome}. */
+    /** Sets the bit of {@link #awaitsPredecessor}, {@link #isCancelledLease}, {@link #isOutcome} and {@link #isStagedResult}. */
     static void setVariant(long message, boolean on) {
         long address = message + STATE_AND_PRIORITY_OFFSET;
         RawMemory.putByte(address, (byte) ((RawMemory.getByte(address) & ~VARIANT) | (on ? VARIANT : 0)));

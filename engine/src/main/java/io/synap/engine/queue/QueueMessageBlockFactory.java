@@ -107,9 +107,47 @@ final class QueueMessageBlockFactory {
         return copy;
     }
 
-    /** Returns a block for the outcome of a keyed message, which {@link QueueMessageBlock#setOutcome} finishes. */
+    /**
+     * Returns a block for the outcome of a keyed message, which {@link QueueMessageBlock#setOutcome} finishes.
+     *
+     * @param resultBlock a block whose payload is the result; 0 for none
+     */
+    static long outcomeOf(QueueMemory memory, long message, QueueMessageExtensionFields fields, long resultBlock) {
+        int resultLength = resultBlock == 0 ? 0 : QueueMessageBlock.payloadLength(resultBlock);
+        long outcome = outcomeWithoutResult(memory, message, fields, resultLength);
+        if (!isLarge(resultLength)) {
+            long result = resultBlock == 0 ? 0 : QueueMessageBlock.payload(resultBlock);
+            return withResult(memory, outcome, result, resultLength);
+        }
+        setResultLength(outcome, resultLength);
+        RawMemory.putLong(QueueMessageBlock.payload(outcome), QueueMessageBlock.largePayload(resultBlock));
+        copyLargePayload(memory, outcome);
+        return freedOnRollback(memory, outcome);
+    }
+
+    /** Like {@link #outcomeOf(QueueMemory, long, QueueMessageExtensionFields, long)}, for the result in an operation. */
     static long outcomeOf(
             QueueMemory memory, long message, QueueMessageExtensionFields fields, long result, int resultLength) {
+        return withResult(memory, outcomeWithoutResult(memory, message, fields, resultLength), result, resultLength);
+    }
+
+    /** Returns a block for the {@link StagedResultStore}. */
+    static long stagedResult(Queue queue, long id, long result, int length) {
+        long block = queue.memory.allocateMessage(QueueMessageBlock.HEADER_BYTES + (isLarge(length) ? 8 : length));
+        QueueMessageBlock.putHeader(
+                block,
+                id,
+                queue.number,
+                /* published= */ 0,
+                /* maxDeliveries= */ 0,
+                /* payloadLength= */ 0,
+                QueueMessageBlock.priorityAndFlags(/* priority= */ 0, /* flags= */ 0));
+        QueueMessageBlock.setVariant(block, /* on= */ true);
+        return withResult(queue.memory, block, result, length);
+    }
+
+    private static long outcomeWithoutResult(
+            QueueMemory memory, long message, QueueMessageExtensionFields fields, int resultLength) {
         int headBytes = (int) (QueueMessageBlock.extensionAddress(message) - message);
         long history = QueueMessageBlock.historyAddress(message);
         int historyBytes = (int) (QueueMessageBlock.payload(message) - history);
@@ -119,7 +157,7 @@ final class QueueMessageBlockFactory {
         QueueMessageBlock.setFlag(outcome, QueueMessageBlock.OUT_OF_ORDER | QueueMessageBlock.AT_TAIL, /* on= */ false);
         long at = fields.write(outcome + headBytes, QueueMessageBlock.deliveryNumber(message));
         RawMemory.copy(history, at, historyBytes);
-        return withResult(memory, outcome, result, resultLength);
+        return outcome;
     }
 
     /** Like {@link #outcomeOf}, for a STORE_OUTCOME. The reader is at its error, which the headers and the result follow. */
@@ -162,11 +200,15 @@ final class QueueMessageBlockFactory {
         return withResult(queue.memory, outcome, result, resultLength);
     }
 
-    private static long withResult(QueueMemory memory, long outcome, long result, int length) {
-        QueueMessageBlock.setFlag(outcome, QueueMessageBlock.LARGE, isLarge(length));
-        QueueMessageBlock.setPayloadLength(outcome, length);
-        putPayload(memory, QueueMessageBlock.payload(outcome), result, length);
-        return freedOnRollback(memory, outcome);
+    private static long withResult(QueueMemory memory, long block, long result, int length) {
+        setResultLength(block, length);
+        putPayload(memory, QueueMessageBlock.payload(block), result, length);
+        return freedOnRollback(memory, block);
+    }
+
+    private static void setResultLength(long block, int length) {
+        QueueMessageBlock.setFlag(block, QueueMessageBlock.LARGE, isLarge(length));
+        QueueMessageBlock.setPayloadLength(block, length);
     }
 
     static long allocateLargePayload(QueueMemory memory, long payload, int length) {

@@ -63,14 +63,14 @@ final class QueueMessageTerminator {
         if (QueueMessageExtensionSection.hasKey(message)) {
             QueueMessageExtensionFields fields = queue.memory.extensionFields;
             fields.copyFrom(message);
-            long outcome = QueueMessageBlockFactory.outcomeOf(
-                    queue.memory, message, fields, /* result= */ 0, /* resultLength= */ 0);
-            recordEnd(queue, outcome, status, now);
+            long result = status == QueueOutcomeStatus.COMPLETED ? queue.stagedResultOf(message) : 0;
+            recordEnd(queue, QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result), status, now);
         }
     }
 
     /** Finishes the block from {@link QueueMessageBlockFactory#outcomeOf}, reports it to the listener, and stores it. */
     static void recordEnd(Queue queue, long outcome, QueueOutcomeStatus status, long now) {
+        queue.stagedResults.drop(outcome);
         QueueMessageBlock.setOutcome(outcome, status, now);
         queue.memory.events.ended(queue, outcome);
         store(queue, outcome);

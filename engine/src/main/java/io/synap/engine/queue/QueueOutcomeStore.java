@@ -1,5 +1,6 @@
 package io.synap.engine.queue;
 
+import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import io.synap.protocol.oplog.QueueSetting;
 
@@ -11,6 +12,9 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
     private final QueueByteCounter byteCounter;
     private final MessageKeyIndex keys;
+
+    /** The outcomes, keyed by (message id, number). */
+    private final OrderedIndex byId;
 
     /** The outcomes by number. Other classes only read it. */
     final PagedIndex blocks;
@@ -25,11 +29,18 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
         byteCounter = new QueueByteCounter(memory.used);
         blocks = new PagedIndex(memory.nodes, memory.units, blockOwner);
         keys = new MessageKeyIndex(memory, byteCounter, blocks::get);
+        byId = new OrderedIndex(memory.nodes);
     }
 
     /** The outcome of this key with the highest message id; 0 if there is none. */
     long findByKey(long key, int length) {
         return keys.newest(key, length);
+    }
+
+    /** The outcome of the message with this id; 0 if there is none. */
+    long findById(long id) {
+        OrderedIndex.Item item = memory.indexItem;
+        return byId.seekFloor(id, Long.MAX_VALUE, item) && item.major == id ? blocks.get(item.minor) : 0;
     }
 
     void add(long outcome) {
@@ -51,6 +62,7 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
         }
         byteCounter.put(blocks, number, outcome);
         keys.add(outcome, number);
+        byteCounter.insert(byId, QueueMessageBlock.id(outcome), number, 0);
         countBytes(QueueMessageBlock.bytes(outcome));
     }
 
@@ -89,6 +101,7 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
         long number = QueueMessageBlock.outcomeNumber(outcome);
         byteCounter.remove(blocks, number);
         keys.remove(outcome, number);
+        byteCounter.remove(byId, QueueMessageBlock.id(outcome), number);
         countBytes(-QueueMessageBlock.bytes(outcome));
     }
 
@@ -114,6 +127,7 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
     @Override
     public boolean free(int limit) {
         boolean more = keys.free(limit);
+        more |= byId.removeFirst(limit);
         return memory.freeBlocks(blocks, limit) || more;
     }
 }

@@ -432,6 +432,8 @@ public final class ShardQueueStore implements DataTypeStore {
                 if (QueueMessageBlock.isOutcome(source)) {
                     check(QueueMessageExtensionSection.hasKey(source), "an outcome has no key");
                     queue.ownOutcomes().insert(QueueMessageImageCodec.restore(memory, source));
+                } else if (QueueMessageBlock.isStagedResult(source)) {
+                    queue.ownStagedResults().add(QueueMessageImageCodec.restore(memory, source));
                 } else if (QueueMessageBlock.state(source) == QueueMessageState.DEAD) {
                     queue.ownDeadLetters().restore(QueueMessageImageCodec.restore(memory, source));
                 } else {
@@ -489,7 +491,7 @@ public final class ShardQueueStore implements DataTypeStore {
         int number = QueueMessageBlock.queueNumber(block);
         Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
         if (queue != null && !queue.backlog.tryRelocate(block) && !queue.deadLetters.move(block)) {
-            var _ = queue.outcomes.tryRelocate(block);
+            var _ = queue.outcomes.tryRelocate(block) || queue.stagedResults.tryRelocate(block);
         }
     }
 

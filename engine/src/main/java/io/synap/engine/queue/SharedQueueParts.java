@@ -23,6 +23,7 @@ final class SharedQueueParts {
     final DeduplicationIndex noDedupIds;
     final DeadLetterStore noDeadLetters;
     final QueueOutcomeStore noOutcomes;
+    final StagedResultStore noStagedResults;
     final QueueRedriveRegistry noRedrives = new QueueRedriveRegistry();
 
     /** The settings that were last used, by their hash. */
@@ -32,8 +33,10 @@ final class SharedQueueParts {
         this.memory = memory;
         noConsumers = new QueueConsumerTable(memory.hashSeed, memory.journal);
         noDedupIds = new DeduplicationIndex(memory, NO_NAME);
-        noDeadLetters = new DeadLetterStore(memory, new QueueMessageImageCodec(NO_NAME, memory));
-        noOutcomes = new QueueOutcomeStore(memory, new QueueMessageImageCodec(NO_NAME, memory));
+        QueueMessageImageCodec noImageCodec = new QueueMessageImageCodec(NO_NAME, memory);
+        noDeadLetters = new DeadLetterStore(memory, noImageCodec);
+        noOutcomes = new QueueOutcomeStore(memory, noImageCodec);
+        noStagedResults = new StagedResultStore(memory, noImageCodec);
     }
 
     static long[] defaultSettings() {
