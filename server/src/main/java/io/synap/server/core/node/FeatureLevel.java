@@ -29,8 +29,11 @@ public final class FeatureLevel {
     /** The lowest level at which this release runs. Its features need no check. */
     public static final int MIN = OperationType.FEATURE_LEVEL_MIN;
 
+    /** Queues have message keys, outcomes and fairness keys, and a job is a keyed message. */
+    public static final int MESSAGE_KEYS = 10;
+
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 9);
+    public static final int MAX = Integer.getInteger("synap.feature_level", MESSAGE_KEYS);
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
 
