@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
-      <artifactId>synap-analysis</artifactId>
+      <artifactId>synap-extension-api</artifactId>
     </dependency>
     <dependency>
       <groupId>com.cronutils</groupId>

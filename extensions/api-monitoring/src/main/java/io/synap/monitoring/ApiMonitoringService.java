@@ -5,8 +5,9 @@ import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.job.BuiltInJobs;
 import io.synap.jobs.JobService;
-import io.synap.jobs.RequestRollupJob;
 import io.synap.logs.LogAnalysisService;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.geo.GeoLocator;
@@ -24,10 +25,11 @@ import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestRollupWorker;
 import io.synap.monitoring.window.RollupCounters;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Registers the API monitoring command handlers and, on a primary, runs the rollup worker. Thread-safe. */
-public final class ApiMonitoringService implements ExtensionService, RequestRollupJob {
+public final class ApiMonitoringService implements ExtensionService {
     private final LogProjectStore store;
     private final ApiMonitorSettings settings;
     private final RequestRollupWorker rollupWorker;
@@ -52,8 +54,9 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         new RequestMetricCommands(store).register(handlers);
         new RequestReplayCommands(store, replaySettings, replayCounters, captureStore, transport).register(handlers);
         // Resolved lazily, because the job service is created after this service.
-        Supplier<JobService> jobs = () -> context.get(JobService.class);
+        Supplier<Optional<JobService>> jobs = () -> context.find(JobService.class);
         new TraceCommands(store, logs.index(), captureStore, jobs).register(handlers);
+        context.get(BuiltInJobs.class).add(BuiltInJobType.PROCESS_RAW_METRICS, _ -> rollupWorker.process());
     }
 
     public RequestRollupWorker rollupWorker() {
@@ -73,11 +76,6 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
                 .toList();
         store.ensureProject(settings.project(), /* mayCreate= */ true);
         new RequestRecordStore(store, settings.project()).appendBatches(events, /* durable= */ false);
-    }
-
-    @Override
-    public Object rollUp() {
-        return rollupWorker.process();
     }
 
     @Override

@@ -21,6 +21,11 @@ public interface Extension {
     /** @param contentSecurityPolicy empty for plain text; otherwise the text is HTML */
     record ErrorBody(String text, String contentSecurityPolicy) {}
 
+    /** The name of the setting that enables the extension. */
+    default String enablingSetting() {
+        return "logs.enabled";
+    }
+
     List<CommandSpec> commands();
 
     /**
@@ -34,7 +39,7 @@ public interface Extension {
 
     /**
      * Creates the service and registers a handler for each command, without starting background work. Called once per
-     * server, on first use of any extension.
+     * server if the extension is enabled, on first use of any extension.
      */
     ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers);
 

@@ -1,6 +1,7 @@
 package io.synap.extension;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
@@ -24,11 +25,11 @@ public final class ExtensionContext {
 
     /** @throws IllegalStateException if no component has this type */
     public <T> T get(Class<T> type) {
-        for (Object component : components) {
-            if (type.isInstance(component)) {
-                return type.cast(component);
-            }
-        }
-        throw new IllegalStateException("no component has the type " + type.getName());
+        return find(type).orElseThrow(() -> new IllegalStateException("no component has the type " + type.getName()));
+    }
+
+    /** Returns the component of this type. It is absent if it belongs to a disabled extension. */
+    public <T> Optional<T> find(Class<T> type) {
+        return components.stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 }

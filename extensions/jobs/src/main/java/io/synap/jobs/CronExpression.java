@@ -12,7 +12,6 @@ import com.cronutils.model.field.expression.On;
 import com.cronutils.parser.CronParser;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.TextTruncation;
-import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +33,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 
 /**
  * Computes the ticks (firing times) of a cron expression in a time zone, by the rules of Vixie cron and with
@@ -43,10 +41,8 @@ import java.util.stream.LongStream;
  * <p>cron-utils only parses the expression, because its own search misses ticks: it omits one that daylight saving
  * skips, ignores the {@code L} of {@code 1,L}, and throws for {@code 31W} in a shorter month.
  */
-final class CronExpression {
-    static final long NEVER = Long.MAX_VALUE;
-
-    private static final int CHARS_MAX = 200;
+final class CronExpression implements TickSequence {
+    static final int CHARS_MAX = 200;
 
     /** The search horizon. The rarest match, February 29 on a given day of the week, recurs within 40 years. */
     private static final int SEARCH_YEARS_MAX = 41;
@@ -184,19 +180,18 @@ final class CronExpression {
     }
 
     /** @throws SynapException INVALID_ARGUMENT */
-    static CronExpression of(String expression, String timeZone) {
+    static CronExpression of(String expression, ZoneId zone) {
         String text = NICKNAMES.getOrDefault(expression.strip().toLowerCase(Locale.ROOT), expression.strip());
         int count = text.split("[ \\t]+", -1).length;
         if (expression.length() > CHARS_MAX || count < 5 || count > 6) {
             throw ExtensionRequest.invalid("cron must have five fields, or six with seconds first, in at most "
-                    + CHARS_MAX + " characters; or be one of " + String.join(", ", new TreeSet<>(NICKNAMES.keySet())));
+                    + CHARS_MAX + " characters; or be an interval such as @every 90s, or one of "
+                    + String.join(", ", new TreeSet<>(NICKNAMES.keySet())));
         }
         String[] fields =
                 ((count == 5 ? "0 " : "") + text).toUpperCase(Locale.ROOT).split("[ \\t]+", -1);
         try {
-            return new CronExpression(fields, ZoneId.of(timeZone));
-        } catch (DateTimeException e) {
-            throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
+            return new CronExpression(fields, zone);
         } catch (IllegalArgumentException e) {
             throw ExtensionRequest.invalid("cron is not valid: " + e.getMessage());
         }
@@ -238,8 +233,8 @@ final class CronExpression {
         IntStream.iterate(first, value -> value <= last, value -> value + step).forEach(to::set);
     }
 
-    /** The first tick after this time, or {@link #NEVER}. */
-    long nextTickAfter(long afterMillis) {
+    @Override
+    public long nextTickAfter(long afterMillis) {
         Instant from = Instant.ofEpochSecond(Math.floorDiv(afterMillis, 1000) + 1);
         LocalDate end = LocalDate.ofInstant(from, ZoneOffset.UTC).plusYears(SEARCH_YEARS_MAX);
         // Each iteration searches up to the next change of the UTC offset.
@@ -294,29 +289,5 @@ final class CronExpression {
 
     private boolean matchesDate(LocalDate date) {
         return months.get(date.getMonthValue()) && days.test(date);
-    }
-
-    /** Returns the ticks in (afterMillis, lastMillis]. */
-    LongStream ticks(long afterMillis, long lastMillis) {
-        return LongStream.iterate(
-                nextTickAfter(afterMillis), tick -> tick <= lastMillis && tick != NEVER, this::nextTickAfter);
-    }
-
-    /**
-     * Returns the earliest time in the range that is followed by at most {@code count} ticks up to {@code lastMillis}.
-     * Uses binary search, so that earlier ticks are not enumerated.
-     */
-    long startOfLastTicks(int count, long afterMillis, long lastMillis) {
-        long low = afterMillis;
-        long high = lastMillis;
-        while (low < high) {
-            long middle = low + (high - low) / 2;
-            if (ticks(middle, lastMillis).limit(count + 1L).count() > count) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
     }
 }

@@ -1,150 +1,158 @@
 package io.synap.jobs;
 
+import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
-import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.Queues;
 import io.synap.client.queue.ReceiveOptions;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.client.wire.Value;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes the queues of webhook and built-in jobs, and runs each job on a virtual thread. A job stays in its queue
- * until the heap budget has capacity for it. One job type may use no more of the budget than it leaves free, so a
- * hanging webhook receiver cannot starve the other types. Thread-safe.
+ * Consumes the queues of webhook and built-in jobs, and runs each job on a virtual thread. An idle type waits in a long
+ * poll. A job stays in its queue until the heap budget has capacity for it. One job type may use no more of the budget
+ * than it leaves free, so a hanging webhook receiver cannot starve the other types. Thread-safe.
  */
 final class JobDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(JobDispatcher.class);
     private static final Duration LEASE = Duration.ofSeconds(30);
     private static final long RENEWAL_NANOS = LEASE.toNanos() / 4;
+    private static final ReceiveOptions LONG_POLL =
+            ReceiveOptions.none().lease(LEASE).waitUpTo(Duration.ofSeconds(20));
 
     /** The estimated heap overhead of an attempt's thread and connection. */
     private static final long ATTEMPT_BYTES = 24 << 10;
 
-    private record Attempt(String type, Delivery<byte[]> delivery) {}
+    private record Attempt(JobType type, Delivery<byte[]> delivery) {
+        long heapBytes() {
+            return estimateHeapBytes(delivery.payload().length);
+        }
+    }
 
-    private final JobRunHistory runs;
-    private final JobExecutor jobExecutor;
+    private final JobQueues jobQueues;
+    private final JobExecutor executor;
+    private final JobSettings settings;
     private final Queues<byte[]> queues;
+    private final PollingLoopGroup<String> consumers = new PollingLoopGroup<>("dispatcher", this::receive);
+    private final Map<Thread, Attempt> attempts = new ConcurrentHashMap<>();
 
-    /** The heap budget for running jobs: an eighth of the extensions' heap limit. */
-    private final long heapBytesMax;
+    /** The types that have no capacity until an attempt ends. */
+    private final Set<String> saturatedTypes = ConcurrentHashMap.newKeySet();
 
-    private final AtomicLong heapBytes;
-    private final QueuePollBackoff pollBackoff =
-            new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
-    private final PollingLoop loop = new PollingLoop("dispatcher", this::dispatch);
+    /** Held from a check of the capacity until the jobs have started. Fair, so that the types take turns. */
+    private final Lock admission = new ReentrantLock(/* fair= */ true);
 
-    // Guarded by this.
-    /** The job types in round-robin order. */
-    private final LinkedHashMap<String, JobType> types = new LinkedHashMap<>();
+    private volatile Map<String, JobType> types = Map.of();
+    private volatile long renewedNanos = System.nanoTime();
 
-    private final Map<Thread, Attempt> attempts = new LinkedHashMap<>();
-    private long renewedNanos = System.nanoTime();
-    private boolean started;
-
-    JobDispatcher(LogProjectStore store, JobRunHistory runs, JobExecutor jobExecutor) {
-        this.runs = runs;
-        this.jobExecutor = jobExecutor;
-        queues = store.client().queues(Codec.bytes());
-        heapBytesMax = store.settings().heapBytesMax() / 8;
-        heapBytes = store.counters().jobHeapBytes;
+    JobDispatcher(SynapClient client, JobQueues jobQueues, JobExecutor executor, JobSettings settings) {
+        this.jobQueues = jobQueues;
+        this.executor = executor;
+        this.settings = settings;
+        queues = client.queues(Codec.bytes());
     }
 
-    synchronized void start() {
-        started = true;
-        loop.start();
+    /** Dispatches those of the types that run in the server. Interrupts other attempts, and releases their messages. */
+    void setTypes(List<JobType> jobTypes) {
+        types = jobTypes.stream().filter(JobType::runsInServer).collect(Collectors.toMap(JobType::id, type -> type));
+        consumers.setKeys(types.keySet());
+        attempts.forEach((thread, attempt) -> {
+            if (!types.containsKey(attempt.type().id())) {
+                // The release does not wait for the thread, because the server may be stopping.
+                release(attempt.delivery());
+                thread.interrupt();
+            }
+        });
     }
 
-    /** Stops dispatching. Running attempts are interrupted, and their messages are released for redelivery. */
-    synchronized void stop() {
-        started = false;
-        loop.stop();
-        setTypes(List.of());
+    /** Signals that the type or its queue has changed. */
+    void wake(String type) {
+        consumers.wake(type);
     }
 
-    /**
-     * Replaces the dispatched types with those in the list that run in the server, and interrupts the attempts of
-     * removed types.
-     */
-    synchronized void setTypes(List<JobType> jobTypes) {
-        Map<String, JobType> serverTypes = jobTypes.stream()
-                .filter(type -> started && type.runsInServer())
-                .collect(Collectors.toMap(JobType::id, type -> type));
-        if (serverTypes.equals(types)) {
+    /** Aborts the webhook call of a message, if one is running. A built-in job continues. Does not block. */
+    void abort(String queue, long messageId) {
+        attempts.forEach((thread, attempt) -> {
+            if (attempt.delivery().messageId() == messageId
+                    && attempt.delivery().queue().equals(queue)
+                    && attempt.type().handler().equals(JobType.WEBHOOK)) {
+                thread.interrupt();
+            }
+        });
+    }
+
+    /** Renews the leases if that is due, and aborts the calls whose message has left its queue, such as by a purge. */
+    void renewLeases() {
+        if (System.nanoTime() - renewedNanos < RENEWAL_NANOS) {
             return;
         }
-        types.clear();
-        types.putAll(serverTypes);
-        Map.copyOf(attempts).forEach((thread, attempt) -> {
-            if (!types.containsKey(attempt.type())) {
-                attempts.remove(thread);
-                thread.interrupt();
-                release(attempt.delivery());
-            }
-        });
-        loop.wake();
-    }
-
-    /** Aborts the attempt of a message that was removed from its queue, if one is running. */
-    synchronized void interrupt(JobType type, long messageId) {
-        Map.copyOf(attempts).forEach((thread, attempt) -> {
-            if (attempt.type().equals(type.id()) && attempt.delivery().messageId() == messageId) {
-                attempts.remove(thread);
-                thread.interrupt();
-            }
-        });
-    }
-
-    /** Signals that the type's queue may have a ready job. */
-    void wake(String type) {
-        var _ = pollBackoff.markDue(type);
-        loop.wake();
-    }
-
-    /** Starts jobs with one receive for each type, to share its fsync. Returns the milliseconds until the next poll. */
-    private long dispatch() {
-        List<JobType> jobTypes = renewLeasesAndListTypes();
-        for (JobType type : jobTypes) {
-            if (pollBackoff.isDue(type.id())) {
-                // Schedule the next poll with backoff. Starting a job calls wake, which makes the type due again at
-                // once.
-                pollBackoff.recordPoll(type.id(), /* hasChanged= */ false, /* isEmpty= */ false);
-                runs.stats(type)
-                        .map(queue -> queue.ready() == 0 ? 0 : capacity(type, queue))
-                        .filter(count -> count > 0)
-                        .ifPresent(count -> queues.blocking()
-                                .receive(
-                                        type.queue(),
-                                        ReceiveOptions.none().max(count).lease(LEASE))
-                                .forEach(delivery -> startAttempt(new Attempt(type.id(), delivery))));
-            }
+        renewedNanos = System.nanoTime();
+        for (Attempt attempt : attempts.values()) {
+            Delivery<byte[]> delivery = attempt.delivery();
+            var _ = queues.extend(delivery, LEASE).exceptionally(failure -> {
+                LOG.debug("the lease of a job is not renewed: {}", failure.toString());
+                if (failure instanceof SynapClientException refused
+                        && (refused.is(ErrorCode.MESSAGE_NOT_FOUND) || refused.is(ErrorCode.QUEUE_NOT_FOUND))) {
+                    abort(delivery.queue(), delivery.messageId());
+                }
+                return null;
+            });
         }
-        return pollBackoff.shortestPauseMillis(
-                jobTypes.stream().map(JobType::id).collect(Collectors.toSet()));
     }
 
-    /** Renews the leases if that is due, and returns the types. */
-    private synchronized List<JobType> renewLeasesAndListTypes() {
-        if (System.nanoTime() - renewedNanos > RENEWAL_NANOS) {
-            renewedNanos = System.nanoTime();
-            attempts.values().forEach(each -> logOnFailure(queues.extend(each.delivery(), LEASE)));
+    /** Starts the ready jobs of a type, or waits for the next one. Returns the pause until the next call. */
+    private long receive(String id) {
+        JobType type = types.get(id);
+        // A queue that is missing or not migrated is left alone.
+        Optional<Value> queue = type == null ? Optional.empty() : jobQueues.stats(type);
+        if (type == null || queue.filter(JobQueues::isJobQueue).isEmpty()) {
+            return Long.MAX_VALUE;
         }
-        return List.copyOf(types.values());
+        // The sizes of jobs are unknown until they are received, so the queue's mean message size is used.
+        long meanBytes = queue.get().get("bytes").integer()
+                / Math.max(1, queue.get().get("depth").integer());
+        saturatedTypes.add(id);
+        admission.lock();
+        try {
+            int count = capacity(type, meanBytes);
+            if (count == 0) {
+                return Long.MAX_VALUE;
+            }
+            saturatedTypes.remove(id);
+            // One receive shares its fsync among the jobs.
+            List<Delivery<byte[]>> ready = queue.get().get("ready").integer() == 0
+                    ? List.of()
+                    : receive(type, ReceiveOptions.none().lease(LEASE).max(count));
+            ready.forEach(delivery -> start(id, delivery, /* isAdmitted= */ true));
+            if (!ready.isEmpty()) {
+                return 0;
+            }
+        } finally {
+            admission.unlock();
+        }
+        receive(type, LONG_POLL).forEach(delivery -> start(id, delivery, /* isAdmitted= */ false));
+        return 0;
+    }
+
+    private List<Delivery<byte[]>> receive(JobType type, ReceiveOptions options) {
+        return StorageCalls.find(
+                        ErrorCode.QUEUE_NOT_FOUND, () -> queues.blocking().receive(type.queue(), options))
+                .orElse(List.of());
     }
 
     /** The payload counts twice, because the HTTP client copies it. */
@@ -152,83 +160,53 @@ final class JobDispatcher {
         return ATTEMPT_BYTES + 2 * payloadBytes;
     }
 
-    /**
-     * The number of further jobs of this type that may start. Their sizes are unknown until they are received, so the
-     * queue's mean message size is used. One job may always run, however large it is.
-     */
-    private synchronized int capacity(JobType type, QueueStats queue) {
-        LongSummaryStatistics runningBytes = attempts.values().stream()
-                .filter(each -> each.type().equals(type.id()))
-                .mapToLong(each -> estimateHeapBytes(each.delivery().payload().length))
+    /** The number of further jobs of this type and size that may start. One job may always run, however large it is. */
+    private int capacity(JobType type, long payloadBytes) {
+        LongSummaryStatistics running = attempts.values().stream()
+                .filter(each -> each.type().id().equals(type.id()))
+                .mapToLong(Attempt::heapBytes)
                 .summaryStatistics();
-        long nextJobBytes = estimateHeapBytes(queue.bytes() / queue.depth());
         // Each job adds to what the type uses, and takes as much from what it leaves free.
-        long fitting = (heapBytesMax - heapBytes.get() - runningBytes.getSum()) / (2 * nextJobBytes);
-        long count = Math.min(fitting, type.concurrency() - runningBytes.getCount());
+        long fitting = (settings.heapBytesMax() - settings.heapBytes().get() - running.getSum())
+                / (2 * estimateHeapBytes(payloadBytes));
+        long count = Math.min(fitting, type.concurrency() - running.getCount());
         return (int) Math.max(count, attempts.isEmpty() ? 1 : 0);
     }
 
-    private synchronized void startAttempt(Attempt attempt) {
-        JobType type = types.get(attempt.type());
-        if (type == null) {
-            release(attempt.delivery());
-            return;
+    /** @param isAdmitted false after a long poll, during which other types may have used up the capacity */
+    private void start(String id, Delivery<byte[]> delivery, boolean isAdmitted) {
+        admission.lock();
+        try {
+            JobType type = types.get(id);
+            if (type == null || (!isAdmitted && capacity(type, delivery.payload().length) == 0)) {
+                release(delivery);
+                return;
+            }
+            Attempt attempt = new Attempt(type, delivery);
+            Thread thread = Thread.ofVirtual().name("synap-jobs-attempt").unstarted(() -> run(attempt));
+            settings.heapBytes().addAndGet(attempt.heapBytes());
+            attempts.put(thread, attempt);
+            thread.start();
+        } finally {
+            admission.unlock();
         }
-        // Move the type to the end of the round-robin order.
-        types.putLast(type.id(), type);
-        long bytes = estimateHeapBytes(attempt.delivery().payload().length);
-        heapBytes.addAndGet(bytes);
-        attempts.put(
-                Thread.ofVirtual().name("synap-jobs-attempt").start(() -> {
-                    try {
-                        run(attempt);
-                    } finally {
-                        var _ = unregisterAttempt();
-                        heapBytes.addAndGet(-bytes);
-                        wake(attempt.type());
-                    }
-                }),
-                attempt);
-        wake(type.id());
     }
 
     private void run(Attempt attempt) {
-        Delivery<byte[]> delivery = attempt.delivery();
         try {
-            jobExecutor.handle(attempt.type(), delivery);
-            logOnFailure(queues.ack(delivery));
+            executor.execute(attempt.type().id(), attempt.delivery());
         } catch (InterruptedException e) {
+            // This also frees the place of a cancelled job in the limits of its queue.
+            release(attempt.delivery());
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException e) {
-            // The queue records the error message for the job history. Only unexpected exceptions are logged with a
-            // stack trace.
-            if (!(e instanceof IOException || e instanceof SynapException || e instanceof SynapClientException)) {
-                LOG.warn("a job has failed", e);
-            }
-            if (unregisterAttempt()) {
-                logOnFailure(
-                        e instanceof SynapException refused && refused.code() == ErrorCode.JOB_REFUSED
-                                ? queues.reject(delivery, e.toString())
-                                : queues.nack(delivery, Nack.withBackoff().because(e.toString())));
-            }
+        } finally {
+            attempts.remove(Thread.currentThread());
+            settings.heapBytes().addAndGet(-attempt.heapBytes());
+            saturatedTypes.forEach(consumers::wake);
         }
     }
 
-    /** Removes the current thread's attempt. Returns false if it was already removed. */
-    private synchronized boolean unregisterAttempt() {
-        return attempts.remove(Thread.currentThread()) != null;
-    }
-
     private void release(Delivery<byte[]> delivery) {
-        logOnFailure(queues.nack(delivery, Nack.released()));
-    }
-
-    /** If the command fails, the lease expires and the queue delivers the job again. */
-    private static void logOnFailure(CompletionStage<?> command) {
-        var _ = command.whenComplete((_, failure) -> {
-            if (failure != null) {
-                LOG.debug("the lease of a job is lost: {}", failure.toString());
-            }
-        });
+        JobExecutor.logOnFailure(queues.nack(delivery, Nack.released()));
     }
 }

@@ -11,7 +11,7 @@ final class JobReplyFieldFilter {
     private JobReplyFieldFilter() {}
 
     static @Nullable Long orNull(long millis) {
-        return millis == 0 || millis == CronExpression.NEVER ? null : millis;
+        return millis == 0 || millis == TickSequence.NEVER ? null : millis;
     }
 
     /** Removes all but the listed fields if the caller may not read the job type's queue. */

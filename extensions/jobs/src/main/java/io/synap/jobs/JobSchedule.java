@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.wire.Arguments;
 import io.synap.extension.text.SnakeCaseJson;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
- * A cron schedule that publishes one job per tick (firing time). Immutable.
+ * A schedule that publishes one job per tick (firing time). Immutable.
  *
  * @param payload the job payload as JSON
  * @param missed the policy for ticks that are more than {@code lateMsMax} late: {@code skip} them, publish the
@@ -33,6 +36,7 @@ record JobSchedule(
         implements JobStore.Item {
     private static final int MISSED_MAX_DEFAULT = 100;
     private static final int LATE_MILLIS_MAX_DEFAULT = 60_000;
+    private static final int OPEN_JOBS_MAX = 32;
     static final List<String> POLICIES = List.of("skip", "one", "all");
     static final String OVERLAP_ALLOW = "allow";
     static final String OVERLAP_SKIP = "skip";
@@ -44,13 +48,28 @@ record JobSchedule(
      * @param lastTickMs the last published tick; 0 for none
      * @param lastMissedMs the last missed tick that was not published; 0 for none
      * @param lastSkippedMs the last tick that was skipped for an overlap; 0 for none, which is not stored
+     * @param openJobs the ids of the latest jobs that may be unfinished or dead, for the check of overlaps
      */
     record Position(
             long afterMs,
             long nextMs,
             long lastTickMs,
             long lastMissedMs,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastSkippedMs) {}
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastSkippedMs,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> openJobs) {
+        Position {
+            List<String> ids = Objects.requireNonNullElse(openJobs, List.of());
+            openJobs = List.copyOf(ids.subList(Math.max(0, ids.size() - OPEN_JOBS_MAX), ids.size()));
+        }
+
+        Position afterPublishing(long tick, long nextTick) {
+            return new Position(tick, nextTick, tick, lastMissedMs, lastSkippedMs, openJobs);
+        }
+
+        Position withOpenJobs(List<String> ids) {
+            return new Position(afterMs, nextMs, lastTickMs, lastMissedMs, lastSkippedMs, ids);
+        }
+    }
 
     static JobSchedule of(String id, String type, String cron, long createdMs) {
         return new JobSchedule(
@@ -71,15 +90,16 @@ record JobSchedule(
                         /* nextMs= */ 0,
                         /* lastTickMs= */ 0,
                         /* lastMissedMs= */ 0,
-                        /* lastSkippedMs= */ 0));
+                        /* lastSkippedMs= */ 0,
+                        List.of()));
     }
 
     JsonNode payloadJson() {
         return SnakeCaseJson.readExactly(payload.getBytes(UTF_8), JsonNode.class);
     }
 
-    CronExpression cronExpression() {
-        return CronExpression.of(cron, timeZone);
+    TickSequence ticks() {
+        return TickSequence.of(cron, timeZone);
     }
 
     /** Returns a copy that continues with the first tick after this time. */
@@ -87,10 +107,11 @@ record JobSchedule(
         return withPosition(
                 new Position(
                         millis,
-                        cronExpression().nextTickAfter(millis),
+                        ticks().nextTickAfter(millis),
                         position.lastTickMs(),
                         position.lastMissedMs(),
-                        position.lastSkippedMs()),
+                        position.lastSkippedMs(),
+                        position.openJobs()),
                 isPaused);
     }
 
@@ -121,7 +142,29 @@ record JobSchedule(
     }
 
     String runId(long tick) {
-        return id + "@" + Instant.ofEpochMilli(tick);
+        return (JobType.hasHashTag(type) ? type + ":" : "") + id + "@" + Instant.ofEpochMilli(tick);
+    }
+
+    /** The ids of the jobs that can overlap with the next tick. */
+    List<String> knownJobIds() {
+        Stream<String> last = position.lastTickMs() == 0 ? Stream.empty() : Stream.of(runId(position.lastTickMs()));
+        return Stream.concat(position.openJobs().stream(), last).distinct().toList();
+    }
+
+    /** Returns a copy that also checks this job for overlaps. */
+    JobSchedule remembering(String jobId) {
+        List<String> ids =
+                Stream.concat(position.openJobs().stream(), Stream.of(jobId)).toList();
+        return withPosition(position.withOpenJobs(ids), paused);
+    }
+
+    /** The arguments of {@code jobs.run} for a job of this schedule. */
+    Arguments jobArguments() {
+        return Arguments.none().text("type", type).text("schedule", id).json("payload", payload);
+    }
+
+    Arguments tickArguments(long tick, long nowMillis) {
+        return jobArguments().integer("tick_ms", tick).integer("delay_ms", Math.max(0, dueMillis(tick) - nowMillis));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
 import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
 import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
 import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
@@ -20,24 +22,29 @@ import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.AsyncCall;
+import io.synap.client.wire.Arguments;
+import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
+import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -65,26 +72,23 @@ final class JobScheduleCommands {
             .time("created_ms", JobSchedule::createdMs)
             .searching("id", "type");
 
-    private final LogProjectStore store;
+    private final Clock clock;
     private final JobStore jobStore;
+    private final JobTypeRegistry types;
     private final JobScheduler scheduler;
-    private final JobRunCommands runCommands;
-    private final Runnable onChange;
+    private final Consumer<String> onChange;
 
+    /** @param onChange receives the type of a schedule that has changed */
     JobScheduleCommands(
-            LogProjectStore store,
-            JobStore jobStore,
-            JobScheduler scheduler,
-            JobRunCommands runCommands,
-            Runnable onChange) {
-        this.store = store;
+            Clock clock, JobStore jobStore, JobTypeRegistry types, JobScheduler scheduler, Consumer<String> onChange) {
+        this.clock = clock;
         this.jobStore = jobStore;
+        this.types = types;
         this.scheduler = scheduler;
-        this.runCommands = runCommands;
         this.onChange = onChange;
     }
 
-    void register(ExtensionHandler.Registry handlers, JobGroupCommit groupCommit) {
+    void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 JobScheduleDescriptors.CREATE_SCHEDULE,
                 request -> jobStore.callLocked(contents -> create(contents, request)));
@@ -102,7 +106,7 @@ final class JobScheduleCommands {
                         contents -> delete(contents, findAuthorized(contents, request, ID, Permission.CONFIGURE))));
         handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
         handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
-        handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, groupCommit.queueing(this::triggerNow));
+        handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, this::runNow);
         handlers.add(JobScheduleDescriptors.GET_TIMES, this::listNextTicks);
     }
 
@@ -112,20 +116,21 @@ final class JobScheduleCommands {
      */
     private JobSchedule findAuthorized(
             JobStore.Contents contents, ExtensionRequest request, Field field, Permission permission) {
-        String id = LogProjectStore.checkId("schedule", request.text(field));
+        String id = ResourceIds.checkId("schedule", request.text(field));
         JobSchedule schedule = scheduler
                 .find(contents, id)
+                .filter(found -> !types.isDisabled(found.type()))
                 .filter(found -> Stream.of(Permission.READ, permission)
                         .anyMatch(each -> request.caller().hasQueuePermission(each, JobType.queue(found.type()))))
                 .orElseThrow(
                         () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
-        JobTypeRegistry.find(contents, schedule.type()).requirePermission(request.caller(), permission);
+        types.get(schedule.type()).requirePermission(request.caller(), permission);
         return schedule;
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
-        String id = LogProjectStore.checkId("schedule", request.text(ID));
+        JobType type = types.getAuthorized(request, Permission.CONFIGURE);
+        String id = ResourceIds.checkId("schedule", request.text(ID));
         Optional<JobSchedule> existing = scheduler.find(contents, id);
         if (request.flag(UPSERT)
                 && existing.isPresent()
@@ -143,22 +148,21 @@ final class JobScheduleCommands {
                     "a type of job has at most " + SCHEDULES_PER_TYPE_MAX + " schedules, and a server "
                             + SCHEDULES_MAX);
         }
-        scheduler.requireCapacity(contents);
-        JobSchedule defaults = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
-        JobSchedule requested = applyRequest(contents, defaults, request, request.flag(PAUSED));
+        JobSchedule defaults = JobSchedule.of(id, type.id(), request.text(CRON), clock.millis());
+        JobSchedule requested = applyRequest(defaults, request, request.flag(PAUSED));
         return ExtensionReply.of(toJson(save(contents, defaults, requested)));
     }
 
     /** Applies a declaration to an existing schedule, which stays paused or active. An unchanged one writes nothing. */
     private ExtensionReply redeclare(JobStore.Contents contents, JobSchedule before, ExtensionRequest request) {
-        JobSchedule requested = applyRequest(contents, before, request, before.paused());
+        JobSchedule requested = applyRequest(before, request, before.paused());
         return changedReply(request, requested.equals(before) ? before : save(contents, before, requested));
     }
 
     private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
         return jobStore.callLocked(contents -> {
             JobSchedule before = findAuthorized(contents, request, ID, Permission.CONFIGURE);
-            JobSchedule requested = applyRequest(contents, before, request, paused.test(before));
+            JobSchedule requested = applyRequest(before, request, paused.test(before));
             return changedReply(request, save(contents, before, requested));
         });
     }
@@ -171,20 +175,22 @@ final class JobScheduleCommands {
     }
 
     /** Returns the schedule with the request's settings, at its former position. */
-    private static JobSchedule applyRequest(
-            JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
-        JobType type = JobTypeRegistry.find(contents, before.type());
+    private JobSchedule applyRequest(JobSchedule before, ExtensionRequest request, boolean paused) {
+        JobType type = types.get(before.type());
         if (!paused || request.has(PAYLOAD)) {
             // The schedule publishes jobs on the caller's behalf, so the caller needs permission to publish.
             type.requirePermission(request.caller(), Permission.WRITE);
         }
-        JsonNode payload = JobRunCommands.boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX);
-        MaintenanceJobs.validatePayload(type, payload);
+        JsonNode payload = request.has(PAYLOAD) ? request.json(PAYLOAD) : SnakeCaseJson.object();
+        if (SnakeCaseJson.write(payload).length > PAYLOAD_BYTES_MAX) {
+            throw ExtensionRequest.invalid("payload has at most " + PAYLOAD_BYTES_MAX + " bytes as JSON");
+        }
+        BuiltInJobType.validatePayload(type.id(), payload);
         return new JobSchedule(
                 before.id(),
                 before.type(),
                 request.text(CRON, before.cron()),
-                request.text(TIME_ZONE, before.timeZone()),
+                TickSequence.zoneName(request.text(TIME_ZONE, before.timeZone())),
                 request.has(PAYLOAD) ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
                 request.integer(JITTER_MS, before.jitterMs()),
                 request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
@@ -198,8 +204,8 @@ final class JobScheduleCommands {
     }
 
     private JobSchedule save(JobStore.Contents contents, JobSchedule before, JobSchedule requested) {
-        long now = store.nowMillis();
-        var _ = requireFutureTick(requested.cronExpression(), now);
+        long now = clock.millis();
+        var _ = requireFutureTick(requested.ticks(), now);
         long resumeAfterMillis = before.position().afterMs();
         // A resumed or retimed schedule does not catch up on past ticks.
         if (before.paused()
@@ -211,37 +217,43 @@ final class JobScheduleCommands {
                     : Math.max(resumeAfterMillis, now);
         }
         JobSchedule schedule = requested.resumingAfter(resumeAfterMillis, requested.paused());
-        // Unlike commit, putDurably succeeds when memory is full. Use it unless the schedule grows, so that an operator
-        // can still pause it.
+        // Unlike commit, put succeeds when memory is full. Use it unless the schedule grows, so that an operator can
+        // still pause it.
         if (scheduler.find(contents, before.id()).isPresent()
                 && requested.payload().length() <= before.payload().length()) {
-            contents.putDurably(List.of(schedule));
+            contents.put(schedule);
         } else {
-            var _ = contents.commit(new JobTransaction().put(schedule));
+            contents.commit(schedule, List.of());
         }
-        onChange.run();
+        onChange.accept(schedule.type());
         return schedule;
     }
 
-    private static CronExpression requireFutureTick(CronExpression cron, long afterMillis) {
-        if (cron.nextTickAfter(afterMillis) == CronExpression.NEVER) {
+    private static TickSequence requireFutureTick(TickSequence cron, long afterMillis) {
+        if (cron.nextTickAfter(afterMillis) == TickSequence.NEVER) {
             throw ExtensionRequest.invalid("cron never fires: no such day and time exists in its time zone");
         }
         return cron;
     }
 
     private static ExtensionReply delete(JobStore.Contents contents, JobSchedule schedule) {
-        if (Stream.of(BuiltInJobType.values()).anyMatch(each -> each.name().equals(schedule.id()))) {
+        if (BuiltInJobType.find(schedule.id()).isPresent()) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "a default schedule stays; pause it instead");
         }
         contents.remove(JobSchedule.class, schedule.id());
         return ExtensionReply.deleted(schedule.id());
     }
 
-    private boolean triggerNow(JobBatch batch, AsyncCall call) {
-        JobSchedule schedule = findAuthorized(batch.contents(), call.request(), ID, Permission.WRITE);
-        JobType type = JobTypeRegistry.find(batch.contents(), schedule.type());
-        return runCommands.start(batch, call, type, schedule.id(), schedule.payloadJson());
+    private ExtensionReply runNow(ExtensionRequest request) {
+        JobSchedule schedule = jobStore.callLocked(contents -> findAuthorized(contents, request, ID, Permission.WRITE));
+        CompletionNotifier.Recipient recipient = request.caller().recipient();
+        String header = TextTruncation.line(request.header("x-correlation-id"));
+        Arguments cause = Arguments.none()
+                .text(
+                        CORRELATION_ID.name(),
+                        request.singleLineText(CORRELATION_ID, header.isEmpty() ? recipient.requestId() : header))
+                .text(CAUSATION_ID.name(), request.singleLineText(CAUSATION_ID, recipient.requestId()));
+        return ExtensionReply.of(scheduler.runNow(schedule, cause).json());
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -257,18 +269,18 @@ final class JobScheduleCommands {
         if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
             throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
         }
-        long now = store.nowMillis();
+        long now = clock.millis();
         JobSchedule schedule = request.has(SCHEDULE)
                 ? jobStore.callLocked(contents -> findAuthorized(contents, request, SCHEDULE, Permission.READ))
                 : JobSchedule.of("", "", request.text(CRON), now);
-        String zone = request.text(TIME_ZONE, schedule.timeZone());
+        String zone = TickSequence.zoneName(request.text(TIME_ZONE, schedule.timeZone()));
         long from = request.time(FROM, Math.max(now, schedule.position().afterMs()));
         if (from < 0 || from > TIME_MAX) {
             throw ExtensionRequest.invalid("from must be between the years 1970 and 9000");
         }
         ArrayNode times = SnakeCaseJson.MAPPER.createArrayNode();
-        requireFutureTick(CronExpression.of(schedule.cron(), zone), from)
-                .ticks(from, CronExpression.NEVER)
+        requireFutureTick(TickSequence.of(schedule.cron(), zone), from)
+                .ticks(from, TickSequence.NEVER)
                 .limit(request.integer(COUNT, 5))
                 .forEach(tick -> times.addObject()
                         .put("tick_ms", tick)

@@ -1,204 +1,242 @@
 package io.synap.jobs;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
-import io.synap.extension.command.CompletionNotifier;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectMetadataStore;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Durability;
+import io.synap.client.wire.Arguments;
+import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.job.BuiltInJobs;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes a job for each tick (firing time) of the cron schedules. The jobs and the schedule's position are committed
- * atomically, so no tick is published twice. Thread-safe.
+ * Publishes one job for each tick (firing time) of the schedules. Thread-safe.
+ *
+ * <p>The job of a type without a hash tag and the schedule's position are committed in one fenced transaction. The queue
+ * of a tagged type can be in another shard group, so its job is published first. If the position is then not stored,
+ * the tick is published again, and the queue recognizes its id.
  */
 final class JobScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
+
     /** Delays the first tick of the built-in schedules, so that a short-lived server stores nothing for them. */
     private static final Duration DEFAULTS_DELAY = Duration.ofMinutes(5);
 
-    private final JobSettings settings;
-    private final LogProjectStore store;
-    private final JobStore jobStore;
-    private final JobRunHistory runs;
-    private final JobRunTracker runTracker;
+    /** The ticks that a schedule publishes before the other schedules get their turn. */
+    private static final int TICKS_PER_TURN_MAX = 100;
+
+    private final SynapClient client;
+    private final Clock clock;
+    private final JobStore store;
+    private final JobTypeRegistry types;
+    private final JobQueues queues;
+    private final BuiltInJobs builtInJobs;
+
+    /** The built-in schedules. A stored schedule with the same id overrides its default. */
+    private final List<JobSchedule> defaults;
+
     /** The last publish error by schedule id. */
     private final Map<String, String> errors = new ConcurrentHashMap<>();
-    /** The built-in schedules. A stored schedule with the same id overrides its default. */
-    private volatile List<JobSchedule> defaults = List.of();
 
     JobScheduler(
-            LogProjectStore store,
+            SynapClient client,
+            Clock clock,
             JobSettings settings,
-            JobStore jobStore,
-            JobRunHistory runs,
-            JobRunTracker runTracker) {
-        this.runTracker = runTracker;
-        this.settings = settings;
+            JobStore store,
+            JobTypeRegistry types,
+            JobQueues queues,
+            BuiltInJobs builtInJobs) {
+        this.client = client.durable(Durability.DISK);
+        this.clock = clock;
         this.store = store;
-        this.jobStore = jobStore;
-        this.runs = runs;
-    }
-
-    private List<JobSchedule> defaults() {
-        if (defaults.isEmpty()) {
-            long now = store.nowMillis();
-            defaults = Stream.of(BuiltInJobType.values())
-                    .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
-                            .resumingAfter(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
-                    .toList();
-        }
-        return defaults;
-    }
-
-    List<JobSchedule> all(JobStore.Contents contents) {
-        return Stream.concat(
-                        contents.list(JobSchedule.class).stream(),
-                        defaults().stream()
-                                .filter(each -> contents.find(JobSchedule.class, each.id())
-                                        .isEmpty()))
+        this.types = types;
+        this.queues = queues;
+        this.builtInJobs = builtInJobs;
+        long now = clock.millis();
+        defaults = Stream.of(BuiltInJobType.values())
+                .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
+                        .resumingAfter(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
                 .toList();
     }
 
-    Optional<JobSchedule> find(JobStore.Contents contents, String id) {
-        return contents.find(JobSchedule.class, id)
-                .or(() ->
-                        defaults().stream().filter(each -> each.id().equals(id)).findFirst());
+    List<JobSchedule> all(JobStore.Contents contents) {
+        Stream<JobSchedule> unstored = defaults.stream()
+                .filter(each -> contents.find(JobSchedule.class, each.id()).isEmpty());
+        return Stream.concat(contents.list(JobSchedule.class).stream(), unstored)
+                .filter(each -> !types.isDisabled(each.type()))
+                .toList();
     }
 
-    /** @throws SynapException LIMIT_REACHED if the job store has no memory for a further schedule */
-    void requireCapacity(JobStore.Contents contents) {
-        if (!runs.evictRunsIfFull(contents)) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED, "schedules and waiting jobs fill their share of logs.stored_bytes_max");
-        }
+    /** Also finds the schedules of disabled built-in types, whose ids stay taken. */
+    Optional<JobSchedule> find(JobStore.Contents contents, String id) {
+        return contents.find(JobSchedule.class, id)
+                .or(() -> defaults.stream().filter(each -> each.id().equals(id)).findFirst());
     }
 
     /** Returns the reason why the schedule is blocked, or an empty string. */
     String error(JobSchedule schedule) {
-        return schedule.position().afterMs() > store.nowMillis() + DEFAULTS_DELAY.toMillis()
+        return schedule.position().afterMs() > clock.millis() + DEFAULTS_DELAY.toMillis()
                 ? "the clock was set back, and the schedule waits until it has caught up"
                 : errors.getOrDefault(schedule.id(), "");
     }
 
-    /** Publishes the due ticks, and returns the milliseconds until the next tick. */
-    long publishDue() {
-        long now = store.nowMillis();
-        List<JobSchedule> active = jobStore.callLocked(this::all).stream()
+    /** Publishes the due ticks of the types in a shard, and returns the milliseconds until their next tick. */
+    long publishDue(int shard) {
+        long now = clock.millis();
+        List<JobSchedule> active = store.callLocked(this::all).stream()
                 .filter(each -> !each.paused())
                 .toList();
         errors.keySet().retainAll(active.stream().map(JobSchedule::id).collect(Collectors.toSet()));
-        long next = CronExpression.NEVER;
+        long next = TickSequence.NEVER;
         for (JobSchedule schedule : active) {
-            long tick = schedule.position().nextMs();
-            next = Math.min(next, tick <= now ? tryAdvance(schedule.id()) : tick);
+            if (JobType.shard(schedule.type()) == shard) {
+                long tick = schedule.position().nextMs();
+                next = Math.min(next, tick <= now ? tryAdvance(schedule) : tick);
+            }
         }
-        return next == CronExpression.NEVER ? next : next - store.nowMillis();
+        return next == TickSequence.NEVER ? next : next - clock.millis();
     }
 
-    /**
-     * Publishes the schedule's due ticks and returns the time of the next one, or NEVER if the schedule was skipped or
-     * failed. A later call retries it.
-     */
-    private long tryAdvance(String id) {
+    /** Like {@link #advance}, but returns NEVER if the schedule cannot publish now. A later call retries it. */
+    private long tryAdvance(JobSchedule schedule) {
         try {
-            boolean hasProjects =
-                    !store.metadata().list(ProjectMetadataStore.PROJECTS).isEmpty();
-            long next = jobStore.callLocked(contents -> find(contents, id)
-                    // Skip the built-in schedules while there are no projects or jobs. Storing a run would activate the
-                    // extensions at every startup.
-                    .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
-                    .map(schedule -> advance(contents, schedule))
-                    .orElse(CronExpression.NEVER));
-            errors.remove(id);
+            // The default schedules wait for data, because their jobs would activate the extensions at every startup.
+            if (store.callLocked(JobStore.Contents::isEmpty) && !builtInJobs.hasDataToMaintain()) {
+                return TickSequence.NEVER;
+            }
+            long next = queues.callLocked(
+                    schedule.type(),
+                    () -> queues.repair(types.get(schedule.type())) ? advance(schedule) : TickSequence.NEVER);
+            errors.remove(schedule.id());
             return next;
         } catch (SynapException | SynapClientException e) {
             String reason = String.valueOf(e.getMessage());
-            if (!reason.equals(errors.put(id, reason))
+            if (!reason.equals(errors.put(schedule.id(), reason))
                     && !Thread.currentThread().isInterrupted()) {
-                LOG.warn("the schedule {} cannot publish its job, and tries again: {}", id, reason);
+                LOG.warn("the schedule {} cannot publish its job, and tries again: {}", schedule.id(), reason);
             }
-            return CronExpression.NEVER;
+            return TickSequence.NEVER;
         }
     }
 
-    /** Publishes the schedule's due ticks, applying its policy for missed ticks. Returns the time of the next tick. */
-    private long advance(JobStore.Contents contents, JobSchedule schedule) {
-        JobType type = JobTypeRegistry.find(contents, schedule.type());
-        // The transaction has one step for the schedule, and two for each tick.
-        int ticksMax = Math.clamp((settings.commandBatchMax() - 1) / 2, 1, JobRunHistory.BATCH_MAX);
-        long capacity = Math.min(ticksMax, runs.ensureCapacity(contents, type));
-        long now = store.nowMillis();
-        CronExpression cron = schedule.cronExpression();
-        JobSchedule.Position previousPosition = schedule.position();
+    /** Publishes the due ticks, applying the policies for missed ticks and overlaps. Returns the time of the next tick. */
+    private long advance(JobSchedule schedule) {
+        long now = clock.millis();
+        TickSequence ticks = schedule.ticks();
+        JobSchedule.Position before = schedule.position();
         // Ticks up to afterMs are already handled. A tick older than lateMsMax is missed, and only the latest
         // catchUpTicksMax missed ticks are published.
-        long skippedUntilMillis = cron.startOfLastTicks(
-                schedule.catchUpTicksMax(), previousPosition.afterMs(), now - schedule.lateMsMax());
-        long[] dueTicks = cron.ticks(skippedUntilMillis, now).limit(capacity).toArray();
-        int overlapping = countOverlappingTicks(contents, type, schedule, dueTicks.length);
-        long[] ticks = Arrays.copyOfRange(dueTicks, overlapping, dueTicks.length);
-        JsonNode payload = schedule.payloadJson();
-        List<UnpublishedJob> jobs = LongStream.of(ticks)
-                // Skip ticks that an earlier schedule with this id published before the clock was set back.
-                .filter(tick ->
-                        contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
-                .mapToObj(tick -> UnpublishedJob.of(
-                        schedule.runId(tick),
-                        type.id(),
-                        payload,
-                        new UnpublishedJob.Cause(schedule.id(), tick, "", "", CompletionNotifier.Recipient.NOBODY),
-                        now,
-                        schedule.dueMillis(tick)))
-                .toList();
-        boolean hasMissed = skippedUntilMillis > previousPosition.afterMs();
-        long handledUntilMillis = dueTicks.length == 0 ? skippedUntilMillis : dueTicks[dueTicks.length - 1];
+        long missedUntil =
+                ticks.startOfLastTicks(schedule.catchUpTicksMax(), before.afterMs(), now - schedule.lateMsMax());
+        // An overlap skips all due ticks while a job is unfinished, and otherwise all but the latest.
+        OpenJobs open = schedule.skipsOverlap() ? findOpenJobs(schedule) : OpenJobs.NONE;
+        long skippedUntil = schedule.skipsOverlap()
+                ? ticks.startOfLastTicks(open.hasUnfinished() ? 0 : 1, missedUntil, now)
+                : missedUntil;
         JobSchedule.Position position = new JobSchedule.Position(
-                handledUntilMillis,
-                cron.nextTickAfter(handledUntilMillis),
-                ticks.length == 0 ? previousPosition.lastTickMs() : handledUntilMillis,
-                hasMissed ? skippedUntilMillis : previousPosition.lastMissedMs(),
-                overlapping == 0 ? previousPosition.lastSkippedMs() : dueTicks[overlapping - 1]);
-        runs.publishTicks(contents, type, jobs, schedule.withPosition(position, /* isPaused= */ false));
-        if (hasMissed) {
+                skippedUntil,
+                ticks.nextTickAfter(skippedUntil),
+                before.lastTickMs(),
+                missedUntil > before.afterMs() ? missedUntil : before.lastMissedMs(),
+                skippedUntil > missedUntil ? skippedUntil : before.lastSkippedMs(),
+                open.ids());
+        JobSchedule stored = schedule;
+        int published = 0;
+        do {
+            // The first write also stores the missed and skipped ticks.
+            long tick = position.nextMs();
+            List<Arguments> jobs = tick <= now ? List.of(schedule.tickArguments(tick, now)) : List.of();
+            position = tick <= now ? position.afterPublishing(tick, ticks.nextTickAfter(tick)) : position;
+            JobSchedule advanced = stored.withPosition(position, /* isPaused= */ false);
+            if (!publish(stored, advanced, jobs)) {
+                return now;
+            }
+            stored = advanced;
+        } while (position.nextMs() <= now && ++published < TICKS_PER_TURN_MAX);
+        if (missedUntil > before.afterMs()) {
             LOG.warn(
                     "the schedule {} has missed its ticks from {} to {}",
                     schedule.id(),
-                    Instant.ofEpochMilli(previousPosition.nextMs()),
-                    Instant.ofEpochMilli(skippedUntilMillis));
+                    Instant.ofEpochMilli(before.nextMs()),
+                    Instant.ofEpochMilli(missedUntil));
         }
         return position.nextMs();
     }
 
-    /**
-     * Returns how many of the due ticks are skipped to avoid an overlap: all while a job of the schedule is unfinished,
-     * and otherwise all but the latest.
-     */
-    private int countOverlappingTicks(JobStore.Contents contents, JobType type, JobSchedule schedule, int dueTicks) {
-        if (!schedule.skipsOverlap() || dueTicks == 0) {
-            return 0;
+    /** Starts the jobs and stores the schedule's position. Returns false if the schedule was changed meanwhile. */
+    private boolean publish(JobSchedule before, JobSchedule advanced, List<Arguments> jobs) {
+        boolean isTagged = JobType.hasHashTag(before.type());
+        if (isTagged && store.callLocked(contents -> isCurrent(contents, before))) {
+            jobs.forEach(job -> Caller.await(client.command("jobs.run", job)));
         }
-        if (hasRun(contents, schedule, JobStore.Group.OPEN) || hasRun(contents, schedule, JobStore.Group.DEAD)) {
-            // The history lags behind a worker that only acknowledges, and behind a redrive.
-            runTracker.synchronize(contents, type);
-        }
-        return hasRun(contents, schedule, JobStore.Group.OPEN) ? dueTicks : dueTicks - 1;
+        return store.callLocked(contents -> {
+            if (!isCurrent(contents, before)) {
+                return false;
+            }
+            if (isTagged || jobs.isEmpty()) {
+                contents.put(advanced);
+            } else {
+                contents.commit(advanced, jobs);
+            }
+            return true;
+        });
     }
 
-    private static boolean hasRun(JobStore.Contents contents, JobSchedule schedule, JobStore.Group group) {
-        return contents.runs(schedule.type(), group).stream()
-                .anyMatch(run -> run.schedule().equals(schedule.id()));
+    private boolean isCurrent(JobStore.Contents contents, JobSchedule schedule) {
+        return find(contents, schedule.id()).equals(Optional.of(schedule));
+    }
+
+    /** @param ids the unfinished jobs, and before them the dead ones, which a redrive can continue */
+    private record OpenJobs(List<String> ids, boolean hasUnfinished) {
+        static final OpenJobs NONE = new OpenJobs(List.of(), /* hasUnfinished= */ false);
+    }
+
+    private OpenJobs findOpenJobs(JobSchedule schedule) {
+        List<String> dead = new ArrayList<>();
+        List<String> unfinished = new ArrayList<>();
+        for (String id : schedule.knownJobIds()) {
+            String status = StorageCalls.find(
+                            ErrorCode.JOB_NOT_FOUND,
+                            () -> Caller.await(client.command(
+                                    "jobs.get_run", Arguments.none().text("id", id))))
+                    .map(run -> run.get("status").text())
+                    .orElse("");
+            if (Set.of("waiting", "running", "failed").contains(status)) {
+                unfinished.add(id);
+            } else if (status.equals("dead")) {
+                dead.add(id);
+            }
+        }
+        return new OpenJobs(Stream.concat(dead.stream(), unfinished.stream()).toList(), !unfinished.isEmpty());
+    }
+
+    /** Starts the schedule's job in addition to its ticks, and returns its run. */
+    JobRun runNow(JobSchedule schedule, Arguments cause) {
+        return queues.callLocked(schedule.type(), () -> {
+            JobType type = types.get(schedule.type());
+            queues.awaitMigration(type);
+            var _ = queues.repair(type);
+            JobRun run = JobRun.of(Caller.await(
+                    client.command("jobs.run", schedule.jobArguments().and(cause))));
+            store.runLocked(contents -> find(contents, schedule.id())
+                    .filter(JobSchedule::skipsOverlap)
+                    .ifPresent(current -> contents.put(current.remembering(run.id()))));
+            return run;
+        });
     }
 }

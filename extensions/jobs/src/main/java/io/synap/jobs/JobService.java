@@ -1,219 +1,131 @@
 package io.synap.jobs;
 
-import io.synap.client.error.SynapClientException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
-import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
-import io.synap.logs.store.LogProjectDefinition;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.Permission;
+import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.job.BuiltInJobs;
+import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.protocol.error.ErrorCode;
-import java.util.Comparator;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The job subsystem: its commands and, on a writable server, the scheduler, the run history and the executor.
- * Thread-safe.
+ * The commands of job types and schedules and, on a writable server, their background work: the scheduler, the
+ * dispatcher and the repair of deleted queues. Thread-safe.
  */
 public final class JobService implements ExtensionService {
+    private static final int HISTORY_DAYS_DEFAULT = 30;
 
-    /**
-     * The minimum ratio of the pause to the duration of a queue poll, which limits how long polling holds the store's
-     * lock.
-     */
-    private static final int PAUSE_FACTOR = 4;
-
-    /** The pause between two polls for the end of awaited jobs. */
-    private static final long AWAITED_PAUSE_MILLIS = 25;
-
-    /**
-     * The dependencies of the built-in jobs and the schedules.
-     *
-     * @param removeProject removes a project with all it has, if it passes the test
-     */
-    public record Dependencies(
-            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
-
-    private final JobCounters counters;
-    private final JobStore jobStore;
-    private final QueuePollBackoff pollBackoff =
-            new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
-    private final JobRunHistory runs;
-    private final JobRunTracker runTracker;
+    private final JobTypeRegistry types;
+    private final JobQueues queues;
     private final JobDispatcher dispatcher;
-    private final PollingLoop historyLoop = new PollingLoop("history", this::pollQueues);
-    private final PollingLoop schedulerLoop;
-    private final JobWaiters waiters;
-    private final JobGroupCommit groupCommit;
-    private final PollingLoop waitLoop = new PollingLoop("wait poll", this::pollAwaitedQueues);
+    private final JobRunListing runs;
+    private final PollingLoop typeLoop = new PollingLoop("supervisor", this::superviseTypes);
 
-    /** Whether the wait loop has found no waiter, and needs a wake-up for the next one. */
-    private final AtomicBoolean isWaitLoopIdle = new AtomicBoolean(true);
+    // These have one loop for each shard with job queues, so that an unavailable shard group delays no other.
+    private final PollingLoopGroup<Integer> schedulerLoops;
+    private final PollingLoopGroup<Integer> repairLoops = new PollingLoopGroup<>("queue repair", this::repairQueues);
 
-    private volatile boolean started;
-    private volatile boolean closed;
+    /** Guarded by this. */
+    private boolean started;
 
     /** Registers the command handlers without starting background work. */
-    public JobService(
-            LogProjectStore store,
-            JobSettings settings,
-            JobCounters counters,
-            HttpAndMailTransport outboundTransport,
-            CompletionNotifier notifier,
-            Dependencies dependencies,
-            ExtensionHandler.Registry handlers) {
-        this.counters = counters;
-        waiters = new JobWaiters(store.clock(), store.settings().heapBytesMax() / 8, this::onWait);
-        jobStore = new JobStore(store.client(), waiters);
-        runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
-        runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
+    public JobService(ExtensionContext context, ExtensionHandler.Registry handlers) {
+        SynapClient client = context.get(SynapClient.class);
+        Clock clock = context.get(Clock.class);
+        JobSettings settings = context.get(JobSettings.class);
+        BuiltInJobs builtInJobs = context.get(BuiltInJobs.class);
+        ExtensionFeatureLevel featureLevel = context.get(ExtensionFeatureLevel.class);
         WebhookClient webhooks = new WebhookClient(
                 new AllowedHosts("jobs.webhook_hosts", settings.webhookHosts(), ErrorCode.JOB_REFUSED),
-                outboundTransport,
-                store.clock());
-        dispatcher = new JobDispatcher(
-                store,
-                runs,
-                new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, dependencies), webhooks));
-        JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs, runTracker);
-        schedulerLoop = new PollingLoop("scheduler", scheduler::publishDue);
-        groupCommit = new JobGroupCommit(jobStore, settings, contents -> new JobBatch(contents, runs));
-        ExtensionHandler.Registry ordered = groupCommit.inOrder(handlers);
-        JobRunCommands runCommands =
-                new JobRunCommands(store, jobStore, runs, runTracker, waiters, dispatcher, () -> started);
-        runCommands.register(ordered, groupCommit);
-        new JobReportCommand(store, jobStore, runs, runTracker).register(ordered, groupCommit);
-        new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(ordered);
-        new JobScheduleCommands(store, jobStore, scheduler, runCommands, schedulerLoop::wake)
-                .register(ordered, groupCommit);
+                context.get(HttpAndMailTransport.class),
+                clock);
+        JobStore store = new JobStore(client, featureLevel);
+        types = new JobTypeRegistry(store, builtInJobs);
+        queues = new JobQueues(client, store, settings, featureLevel, this::onTypeChanged);
+        dispatcher = new JobDispatcher(client, queues, new JobExecutor(client, types, builtInJobs, webhooks), settings);
+        runs = new JobRunListing(client, types);
+        JobScheduler scheduler = new JobScheduler(client, clock, settings, store, types, queues, builtInJobs);
+        schedulerLoops = new PollingLoopGroup<>("scheduler", scheduler::publishDue);
+        builtInJobs.add(BuiltInJobType.CLEANUP_LOGS, this::setHistoryRetention);
+        handlers.add(JobRunDescriptors.LIST_RUNS, runs::list);
+        new JobTypeCommands(clock, store, types, queues, webhooks).register(handlers);
+        new JobScheduleCommands(clock, store, types, scheduler, type -> schedulerLoops.wake(JobType.shard(type)))
+                .register(handlers);
     }
 
-    /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */
-    public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
-        groupCommit.awaitQueued();
-        return jobStore.callLocked(JobStore.Contents::allRuns).stream()
-                .filter(run -> run.correlationId().equals(correlationId))
-                .filter(run -> caller.hasQueuePermission(Permission.READ, JobType.queue(run.type())))
-                .sorted(Comparator.comparingLong(JobRun::createdMs).thenComparing(JobRun::id))
-                .toList();
+    /** Returns the scans that find the runs with these correlation ids, among those that the caller may read. */
+    public List<JobRunScan> correlated(Collection<String> correlationIds, ExtensionRequest.Caller caller) {
+        return runs.correlated(correlationIds, caller);
+    }
+
+    /** Creates the queue of a type if it is missing. Returns whether the type exists. */
+    public boolean repairQueue(String id) {
+        return withType(id, queues::repair);
+    }
+
+    /** Aborts the webhook call of a cancelled job. Does not block. */
+    public void onCancelled(String queue, long messageId) {
+        dispatcher.abort(queue, messageId);
     }
 
     @Override
-    public void start() {
+    public synchronized void start() {
         started = true;
-        dispatcher.start();
-        historyLoop.start();
-        schedulerLoop.start();
+        typeLoop.start();
     }
 
     @Override
-    public void stop() {
+    public synchronized void stop() {
         started = false;
-        schedulerLoop.stop();
-        historyLoop.stop();
-        dispatcher.stop();
-        waiters.endAll();
-        counters.waiting.clear();
+        typeLoop.stop();
+        schedulerLoops.setKeys(Set.of());
+        repairLoops.setKeys(Set.of());
+        dispatcher.setTypes(List.of());
     }
 
-    @Override
-    public void close() {
-        closed = true;
-        groupCommit.close();
-        waitLoop.stop();
+    private void onTypeChanged(String type) {
+        typeLoop.wake();
+        dispatcher.wake(type);
     }
 
-    private void onTypeActivity(JobType type) {
-        if (type.runsInServer()) {
-            dispatcher.wake(type.id());
-        }
-        if (pollBackoff.markDue(type.id())) {
-            historyLoop.wake();
-        }
-    }
-
-    private void onWait() {
-        if (isWaitLoopIdle.getAndSet(false)) {
-            waitLoop.start();
-            waitLoop.wake();
-        }
-        if (closed) {
-            // The request was queued before the service closed.
-            waitLoop.stop();
-            waiters.endAll();
-        }
-    }
-
-    /**
-     * Looks for awaited jobs that have ended without a request to this service, such as by {@code queue.ack}. On a
-     * replica, the refresh of the store finds them.
-     */
-    private long pollAwaitedQueues() {
-        // The flag is set before the check, so that a wait that begins in between wakes the loop.
-        isWaitLoopIdle.set(true);
-        Set<String> types = waiters.awaitedTypes();
-        if (types.isEmpty()) {
-            return Long.MAX_VALUE;
-        }
-        isWaitLoopIdle.set(false);
-        long start = System.nanoTime();
-        if (started) {
-            types.stream().filter(this::hasUnrecordedEnd).forEach(this::pollQueue);
-        } else {
-            refreshOrEndWaits();
-        }
-        return Math.max(AWAITED_PAUSE_MILLIS, PAUSE_FACTOR * (System.nanoTime() - start) / 1_000_000);
-    }
-
-    private void refreshOrEndWaits() {
-        try {
-            // A reload of the store does not report the runs that the primary has removed.
-            jobStore.runLocked(contents ->
-                    waiters.endIf(id -> contents.find(JobRun.class, id).isEmpty()));
-        } catch (SynapClientException e) {
-            // This node cannot read the runs any more, for example after a shard migration. The clients wait elsewhere.
-            waiters.endAll();
-        }
-    }
-
-    /** Reads the queue's counters without the store's lock, so that the check delays no request. */
-    private boolean hasUnrecordedEnd(String type) {
-        return jobStore.callWithoutRefresh(contents -> contents.find(JobType.class, type))
-                // The server records the completions of its own jobs, whose acknowledgements follow.
-                .filter(found -> !found.runsInServer())
-                .flatMap(runs::stats)
-                .filter(stats -> jobStore.callWithoutRefresh(
-                        contents -> JobRunTracker.hasUnrecordedEnd(contents, type, stats.counts())))
-                .isPresent();
-    }
-
-    private void pollQueue(String id) {
-        jobStore.runLocked(
-                contents -> contents.find(JobType.class, id).ifPresent(type -> runTracker.pollQueue(contents, type)));
-    }
-
-    private long pollQueues() {
-        long start = System.nanoTime();
-        List<JobType> types = jobStore.callLocked(contents -> contents.list(JobType.class));
-        dispatcher.setTypes(types);
-        RuntimeException failure = null;
-        for (JobType each : types) {
-            if (!pollBackoff.isDue(each.id())) {
-                continue;
+    /** Starts and stops the loops that the current types need. */
+    private long superviseTypes() {
+        dispatcher.renewLeases();
+        List<JobType> stored = types.stored();
+        Set<Integer> shards =
+                types.all().stream().map(type -> JobType.shard(type.id())).collect(Collectors.toSet());
+        synchronized (this) {
+            if (started) {
+                dispatcher.setTypes(stored);
+                schedulerLoops.setKeys(shards);
+                repairLoops.setKeys(shards);
             }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    /** Repairs the queues in a shard, for workers that wait for a queue which an operator has deleted. */
+    private long repairQueues(int shard) {
+        RuntimeException failure = null;
+        for (JobType type : types.stored()) {
             try {
-                if (!jobStore.callWithoutRefresh(contents -> runTracker.isBusyWithCompletions(contents, each.id()))
-                        || hasUnrecordedEnd(each.id())) {
-                    pollQueue(each.id());
+                if (JobType.shard(type.id()) == shard) {
+                    var _ = repairQueue(type.id());
                 }
             } catch (RuntimeException e) {
                 // One type must not hold up the others.
@@ -223,8 +135,23 @@ public final class JobService implements ExtensionService {
         if (failure != null) {
             throw failure;
         }
-        return Math.max(
-                pollBackoff.shortestPauseMillis(types.stream().map(JobType::id).collect(Collectors.toSet())),
-                PAUSE_FACTOR * (System.nanoTime() - start) / 1_000_000);
+        return Long.MAX_VALUE;
+    }
+
+    private Object setHistoryRetention(JsonNode payload) {
+        int days = payload.path(BuiltInJobType.DAYS).asInt(HISTORY_DAYS_DEFAULT);
+        for (JobType each : types.stored()) {
+            var _ = withType(each.id(), type -> queues.setHistoryRetention(type, Duration.ofDays(days)));
+        }
+        return Map.of("history_days", days);
+    }
+
+    /** Applies an action to a type while it cannot be changed or deleted. Returns whether it exists. */
+    private boolean withType(String id, Consumer<JobType> action) {
+        return queues.callLocked(id, () -> {
+            var type = types.find(id);
+            type.ifPresent(action);
+            return type.isPresent();
+        });
     }
 }

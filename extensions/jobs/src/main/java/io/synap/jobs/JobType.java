@@ -1,7 +1,11 @@
 package io.synap.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.storage.JobStorageNames;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Permission;
 
 /**
@@ -40,8 +44,25 @@ record JobType(
                 createdMs);
     }
 
+    static JobType of(BuiltInJobType type) {
+        return of(type.name(), BUILT_IN, type.description(), "", 0);
+    }
+
+    static String checkId(String id) {
+        return io.synap.extension.command.ResourceIds.checkId("job type", id);
+    }
+
+    static boolean hasHashTag(String type) {
+        return type.startsWith("{");
+    }
+
     static String queue(String type) {
-        return JobStore.ROOM + ":" + type;
+        return JobStorageNames.PREFIX + type;
+    }
+
+    /** The shard of the type's queue. */
+    static int shard(String type) {
+        return HashSlots.shardOf(queue(type).getBytes(UTF_8));
     }
 
     String queue() {

@@ -3,7 +3,9 @@ package io.synap.jobs;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.DEDUP_WINDOW_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.FAIRNESS_IN_FLIGHT_MAX;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.IN_FLIGHT_MAX;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_MAX;
@@ -15,37 +17,42 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.queue.QueueSettings;
-import io.synap.client.queue.QueueStats;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
-import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.net.URI;
-import java.time.Duration;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
 final class JobTypeCommands {
-    static final Duration TIMEOUT_MAX = Duration.ofMillis(JobTypeDescriptors.TIMEOUT_MS.max());
-
     private static final int CONCURRENCY_MAX = 16;
-    private static final Duration DEFAULT_RATE_PERIOD = Duration.ofSeconds(1);
     private static final int TYPES_MAX = 200;
     /** Names that a job type cannot have, because they are segments of HTTP routes. */
     private static final Set<String> RESERVED_NAMES = Set.of("runs", "schedules", "times");
+
+    /** The settings that only the queue stores, under the same names. */
+    private static final List<Field> QUEUE_SETTINGS =
+            List.of(IN_FLIGHT_MAX, FAIRNESS_IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS, DEDUP_WINDOW_MS);
+
+    /** The statistics of a type whose queue does not exist yet. */
+    private static final Value NO_QUEUE = new Value.Json(
+            "{\"settings\":{\"paused\":false,\"rate_period_ms\":1000,\"dedup_window_ms\":300000}}");
 
     private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("type", "queue");
     private static final ListQuerySchema<JobType> FIELDS = ListQuerySchema.of("type", JobType::id)
@@ -54,88 +61,84 @@ final class JobTypeCommands {
             .time("created_ms", JobType::createdMs)
             .searching("type", "description");
 
-    private final JobCounters counters;
-    private final LogProjectStore store;
+    private final Clock clock;
     private final JobStore jobStore;
-    private final JobRunHistory runs;
+    private final JobTypeRegistry types;
+    private final JobQueues queues;
     private final WebhookClient webhooks;
 
-    JobTypeCommands(
-            LogProjectStore store,
-            JobCounters counters,
-            JobStore jobStore,
-            JobRunHistory runs,
-            WebhookClient webhooks) {
-        this.counters = counters;
-        this.store = store;
+    JobTypeCommands(Clock clock, JobStore jobStore, JobTypeRegistry types, JobQueues queues, WebhookClient webhooks) {
+        this.clock = clock;
         this.jobStore = jobStore;
-        this.runs = runs;
+        this.types = types;
+        this.queues = queues;
         this.webhooks = webhooks;
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(
-                JobTypeDescriptors.CREATE_TYPE, request -> jobStore.callLocked(contents -> create(contents, request)));
+        handlers.add(JobTypeDescriptors.CREATE_TYPE, locked(this::create));
         handlers.add(JobTypeDescriptors.LIST, this::list);
         handlers.add(
                 JobTypeDescriptors.GET_TYPE,
-                request -> ExtensionReply.of(toJson(jobStore.callLocked(
-                        contents -> JobTypeRegistry.findAuthorized(contents, request, Permission.READ)))));
-        handlers.add(
-                JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.callLocked(contents -> update(contents, request)));
-        handlers.add(
-                JobTypeDescriptors.DELETE_TYPE,
-                request -> jobStore.callLocked(contents ->
-                        delete(contents, JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE))));
+                request -> ExtensionReply.of(toJson(types.getAuthorized(request, Permission.READ))));
+        handlers.add(JobTypeDescriptors.UPDATE_TYPE, locked(this::update));
+        handlers.add(JobTypeDescriptors.DELETE_TYPE, locked(this::delete));
     }
 
-    private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        String id = LogProjectStore.checkId("job type", request.text(TYPE));
+    private ExtensionHandler locked(Function<ExtensionRequest, ExtensionReply> handler) {
+        return request -> queues.callLocked(JobType.checkId(request.text(TYPE)), () -> handler.apply(request));
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        String id = request.text(TYPE);
         request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
         String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
         if (handler.equals(JobType.WEBHOOK)) {
             // READ is required, as for a URL change: the type may replace a deleted type whose publishers are still
             // sending payloads.
             request.caller().requireQueue(Permission.READ, JobType.queue(id));
+            if (JobType.hasHashTag(id)) {
+                throw ExtensionRequest.invalid("only a type with the handler worker can have a hash tag in its name");
+            }
         }
-        List<JobType> all = JobTypeRegistry.all(contents);
-        Optional<JobType> existing =
-                all.stream().filter(type -> type.id().equals(id)).findFirst();
+        Optional<JobType> existing = types.find(id);
         if (request.flag(UPSERT)
                 && existing.isPresent()
                 && existing.get().handler().equals(handler)) {
-            return redeclare(contents, existing.get(), request);
+            return redeclare(existing.get(), request);
         }
-        if (RESERVED_NAMES.contains(id) || existing.isPresent()) {
+        if (RESERVED_NAMES.contains(id) || existing.isPresent() || types.isDisabled(id)) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the job type name '" + id + "' is taken");
         }
-        if (all.size() >= TYPES_MAX) {
+        if (types.all().size() >= TYPES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " job types");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        JobType type = applyRequest(JobType.of(id, handler, "", secret, store.nowMillis()), request);
-        save(contents, type, request);
+        JobType type = applyRequest(JobType.of(id, handler, "", secret, clock.millis()), request);
+        queues.save(type, queueSettings(request));
         ObjectNode json = toJson(type);
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
     /** Applies a declaration to an existing type. An unchanged one writes nothing, and leaves the queue as it is. */
-    private ExtensionReply redeclare(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+    private ExtensionReply redeclare(JobType before, ExtensionRequest request) {
         JobType type = applyRequest(before, request);
-        if (!type.equals(before) || changesLimits(type, request)) {
-            save(contents, type, request);
+        if (!type.equals(before) || changesQueue(type, request)) {
+            queues.awaitMigration(type);
+            queues.save(type, queueSettings(request));
         }
         return changedReply(request, type);
     }
 
-    private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
-        JobType before = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
+    private ExtensionReply update(ExtensionRequest request) {
+        JobType before = types.getAuthorized(request, Permission.CONFIGURE);
         if (request.has(URL) && !WebhookClient.parseUrl(request.text(URL)).equals(before.url())) {
             // READ is required because the new URL receives the payloads of jobs that other users have published.
             before.requirePermission(request.caller(), Permission.READ);
         }
         JobType type = applyRequest(before, request);
-        save(contents, type, request);
+        queues.awaitMigration(type);
+        queues.save(type, queueSettings(request));
         return changedReply(request, type);
     }
 
@@ -169,69 +172,49 @@ final class JobTypeCommands {
         return type;
     }
 
-    /** Returns these settings with the delivery limits that the request has. */
-    private static QueueSettings withLimits(QueueSettings before, ExtensionRequest request) {
-        QueueSettings settings = before;
-        if (request.has(IN_FLIGHT_MAX)) {
-            settings = settings.inFlightMax((int) request.integer(IN_FLIGHT_MAX, 0));
-        }
-        if (request.has(RATE_MAX)) {
-            settings = settings.rateMax((int) request.integer(RATE_MAX, 0));
-        }
-        if (request.has(RATE_PERIOD_MS)) {
-            settings = settings.ratePeriod(Duration.ofMillis(request.integer(RATE_PERIOD_MS, 0)));
-        }
+    private static Arguments queueSettings(ExtensionRequest request) {
+        Arguments settings = Arguments.none();
+        QUEUE_SETTINGS.stream()
+                .filter(request::has)
+                .forEach(field -> settings.integer(field.name(), request.integer(field, 0)));
         return settings;
     }
 
-    private boolean changesLimits(JobType type, ExtensionRequest request) {
-        QueueSettings before = runs.stats(type).map(QueueStats::settings).orElse(QueueSettings.none());
-        return !withLimits(before, request).equals(before);
-    }
-
-    private void save(JobStore.Contents contents, JobType type, ExtensionRequest request) {
-        // Configure the queue first: when memory is full, creating the queue of a new type is refused.
-        runs.createOrConfigureQueue(type, withLimits(QueueSettings.none(), request));
-        contents.putDurably(List.of(type));
+    /** Whether the queue is missing, or differs from the request. */
+    private boolean changesQueue(JobType type, ExtensionRequest request) {
+        return queues.stats(type)
+                .map(stats -> QUEUE_SETTINGS.stream()
+                        .filter(request::has)
+                        .anyMatch(field -> request.integer(field, 0) != number(stats.get("settings"), field.name())))
+                .orElse(true);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         return FIELDS.query(
                 request,
-                jobStore.callLocked(JobTypeRegistry::all).stream()
-                        .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue())),
+                types.all().stream().filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue())),
                 this::toJson);
     }
 
-    /**
-     * Deletes a type with its queue and history. The type is removed last, so that the command can be retried after a
-     * crash.
-     */
-    private ExtensionReply delete(JobStore.Contents contents, JobType type) {
+    private ExtensionReply delete(ExtensionRequest request) {
+        JobType type = types.getAuthorized(request, Permission.CONFIGURE);
         if (type.handler().equals(JobType.BUILT_IN)) {
             throw new SynapException(
                     ErrorCode.JOB_REFUSED, "a built-in type cannot be deleted; pause its schedule instead");
         }
-        if (contents.list(JobSchedule.class).stream()
+        if (jobStore.callLocked(contents -> contents.list(JobSchedule.class)).stream()
                 .anyMatch(schedule -> schedule.type().equals(type.id()))) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
         }
-        StorageCalls.runIgnoring(
-                ErrorCode.QUEUE_NOT_FOUND,
-                () -> store.client().queues().blocking().delete(type.queue()));
-        for (JobStore.Group group : JobStore.Group.values()) {
-            contents.removeRuns(List.copyOf(contents.runs(type.id(), group)));
-        }
-        contents.remove(JobStore.QueueCheckpoint.class, type.id());
-        contents.remove(JobType.class, type.id());
-        counters.removeType(type.id());
+        queues.awaitMigration(type);
+        queues.delete(type);
         return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
     }
 
     private ObjectNode toJson(JobType type) {
-        Optional<QueueStats> queue = runs.stats(type);
-        QueueSettings settings = queue.map(QueueStats::settings).orElse(QueueSettings.none());
-        return JobReplyFieldFilter.compact(SnakeCaseJson.object()
+        Value stats = queues.stats(type).orElse(NO_QUEUE);
+        Value settings = stats.get("settings");
+        ObjectNode json = SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())
@@ -240,22 +223,20 @@ final class JobTypeCommands {
                 .put("attempts_max", type.attemptsMax())
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())
-                .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
-                .put("in_flight_max", settings.inFlightMax().orElse(0))
-                .put("rate_max", settings.rateMax().orElse(0))
                 .put(
-                        "rate_period_ms",
-                        settings.ratePeriod().orElse(DEFAULT_RATE_PERIOD).toMillis())
-                .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
-                .put("paused", settings.paused().orElse(false))
-                .put(
-                        "waiting",
-                        queue.map(stats -> stats.depth() - stats.inFlight()).orElse(0L))
-                .put("running", queue.map(QueueStats::inFlight).orElse(0L))
-                .put("completed", queue.map(stats -> stats.counts().acked()).orElse(0L))
-                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L))
-                .put(
-                        "workers_connected",
-                        queue.map(QueueStats::workersConnected).orElse(0)));
+                        "concurrency",
+                        type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null);
+        QUEUE_SETTINGS.forEach(field -> json.put(field.name(), number(settings, field.name())));
+        return JobReplyFieldFilter.compact(json.put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
+                .put("paused", settings.get("paused").flag())
+                .put("waiting", number(stats, "depth") - number(stats, "in_flight"))
+                .put("running", number(stats, "in_flight"))
+                .put("completed", number(stats, "acked"))
+                .put("dead_letters", number(stats, "dead_letters"))
+                .put("workers_connected", number(stats, "workers_connected")));
+    }
+
+    private static long number(Value object, String name) {
+        return object.get(name).integerIfAny().orElse(0);
     }
 }

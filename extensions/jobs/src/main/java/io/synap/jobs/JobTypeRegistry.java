@@ -3,46 +3,70 @@ package io.synap.jobs;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.job.BuiltInJobs;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Looks up job types, including built-in types, which are not stored until their first use. Stateless. */
+/**
+ * Looks up job types. A built-in type exists while an enabled extension has work for it, and is not stored until its
+ * first use. Thread-safe.
+ */
 final class JobTypeRegistry {
-    private JobTypeRegistry() {}
+    private final JobStore store;
+    private final BuiltInJobs builtInJobs;
 
-    static List<JobType> all(JobStore.Contents contents) {
-        return Stream.concat(
-                        contents.list(JobType.class).stream(),
-                        Stream.of(BuiltInJobType.values())
-                                .map(BuiltInJobType::type)
-                                .filter(type ->
-                                        contents.find(JobType.class, type.id()).isEmpty()))
+    JobTypeRegistry(JobStore store, BuiltInJobs builtInJobs) {
+        this.store = store;
+        this.builtInJobs = builtInJobs;
+    }
+
+    /** Whether this is the name of a built-in type that no enabled extension has work for. */
+    boolean isDisabled(String id) {
+        return BuiltInJobType.find(id)
+                .filter(type -> !builtInJobs.isEnabled(type))
+                .isPresent();
+    }
+
+    List<JobType> stored() {
+        return store.callLocked(contents -> contents.list(JobType.class)).stream()
+                .filter(type -> !isDisabled(type.id()))
                 .toList();
     }
 
+    List<JobType> all() {
+        List<JobType> stored = stored();
+        Stream<JobType> unused = Stream.of(BuiltInJobType.values())
+                .filter(builtInJobs::isEnabled)
+                .map(JobType::of)
+                .filter(type -> stored.stream().noneMatch(each -> each.id().equals(type.id())));
+        return Stream.concat(stored.stream(), unused).toList();
+    }
+
+    Optional<JobType> find(String id) {
+        return store.callLocked(contents -> contents.find(JobType.class, id))
+                .or(() -> BuiltInJobType.find(id).map(JobType::of))
+                .filter(_ -> !isDisabled(id));
+    }
+
     /** @throws SynapException JOB_NOT_FOUND */
-    static JobType find(JobStore.Contents contents, String id) {
-        return contents.find(JobType.class, id)
-                .or(() -> Stream.of(BuiltInJobType.values())
-                        .filter(type -> type.name().equals(id))
-                        .findFirst()
-                        .map(BuiltInJobType::type))
-                .orElseThrow(() -> new SynapException(
-                        ErrorCode.JOB_NOT_FOUND, "the job type '" + id + "' has no handler; create the type first"));
+    JobType get(String id) {
+        return find(id).orElseThrow(() -> new SynapException(
+                ErrorCode.JOB_NOT_FOUND, "the job type '" + id + "' has no handler; create the type first"));
     }
 
     /**
      * Returns the type that the request names. The permission is checked first, so an unauthorized caller cannot learn
      * whether the type exists.
      */
-    static JobType findAuthorized(JobStore.Contents contents, ExtensionRequest request, Permission permission) {
-        String id = LogProjectStore.checkId("job type", request.text(TYPE));
+    JobType getAuthorized(ExtensionRequest request, Permission permission) {
+        String id = JobType.checkId(request.text(TYPE));
         request.caller().requireQueue(permission, JobType.queue(id));
-        JobType type = find(contents, id);
+        JobType type = get(id);
         type.requirePermission(request.caller(), permission);
         return type;
     }

@@ -1,9 +1,7 @@
 /**
- * Jobs and their schedules. A job is a message on the queue of its type. {@code JobStore} stores types, schedules and
- * runs, and publishes messages in the same transaction. {@code JobGroupCommit} batches the requests that start and
- * complete jobs, and {@code JobWaiters} answers those that wait. {@code JobScheduler} publishes ticks,
- * {@code JobRunTracker} copies what happens in the queues into the history, and {@code JobExecutor} executes the jobs
- * that belong to the server.
+ * Job types and their schedules. A job is a message in the queue of its type, and the server executes the commands on
+ * runs. {@code JobStore} stores types and schedules, and {@code JobQueues} configures the queues. {@code JobScheduler}
+ * publishes ticks. {@code JobDispatcher} receives the webhook and built-in jobs, and {@code JobExecutor} executes them.
  */
 @NullMarked
 package io.synap.jobs;

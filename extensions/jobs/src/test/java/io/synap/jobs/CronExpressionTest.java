@@ -82,8 +82,8 @@ class CronExpressionTest {
         long[] expected = Stream.of(ticks.split(" ", -1))
                 .mapToLong(CronExpressionTest::millis)
                 .toArray();
-        assertThat(CronExpression.of(cron, zone)
-                        .ticks(millis(from), CronExpression.NEVER)
+        assertThat(TickSequence.of(cron, zone)
+                        .ticks(millis(from), TickSequence.NEVER)
                         .limit(expected.length)
                         .toArray())
                 .containsExactly(expected);
@@ -93,9 +93,9 @@ class CronExpressionTest {
     void expressionsForImpossibleTimesNeverFire() {
         // The last two name only the hour that the clock skips.
         for (String cron : List.of("0 0 30 2 *", "0 0 31 4,6 *", "0 0 L-29 2 ?", "* 2 ? 3 SUNL", "* 2 25-31 3 */7")) {
-            assertThat(CronExpression.of(cron, "Europe/Berlin").nextTickAfter(millis("2027-01-01T00:00Z")))
+            assertThat(TickSequence.of(cron, "Europe/Berlin").nextTickAfter(millis("2027-01-01T00:00Z")))
                     .as(cron)
-                    .isEqualTo(CronExpression.NEVER);
+                    .isEqualTo(TickSequence.NEVER);
         }
     }
 
@@ -107,7 +107,7 @@ class CronExpressionTest {
                     + " *|1,,2 * * * *|1, * * * *|1-2-3 * * * *|1/2/3 * * * *|* * * * XYZ|MON * * * *|* * * MON *|* *"
                     + " * * FRI-MON|* * * * JAN";
         for (String cron : wrong.split("\\|", -1)) {
-            assertThatThrownBy(() -> CronExpression.of(cron, "UTC"), cron)
+            assertThatThrownBy(() -> TickSequence.of(cron, "UTC"), cron)
                     .isInstanceOf(SynapException.class)
                     .hasMessageContaining("cron");
         }
@@ -134,7 +134,7 @@ class CronExpressionTest {
         * * * * FRI#6     | the number after # must be from 1 to 5
         """)
     void invalidDayFieldErrorDescribesTheValidSyntax(String cron, String remedy) {
-        assertThatThrownBy(() -> CronExpression.of(cron, "UTC"))
+        assertThatThrownBy(() -> TickSequence.of(cron, "UTC"))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining(remedy);
     }
@@ -191,7 +191,7 @@ class CronExpressionTest {
                     .mapToLong(day -> firstInstant(day.atTime(hour, 0), zone).toEpochMilli())
                     .toArray();
             String cron = "0 0 " + hour + " " + rule.text();
-            assertThat(CronExpression.of(cron, zone.getId())
+            assertThat(TickSequence.of(cron, zone.getId())
                             .ticks(
                                     from.atStartOfDay(zone).toInstant().toEpochMilli() - 1,
                                     from.plusYears(4)
@@ -215,7 +215,7 @@ class CronExpressionTest {
     @Test
     void mostRecentFireTimesAreFoundQuicklyInAHundredYearRange() {
         long end = millis("2127-06-01T00:00Z");
-        CronExpression cron = CronExpression.of("* * * * 1 *", "UTC");
+        TickSequence cron = TickSequence.of("* * * * 1 *", "UTC");
         assertThat(cron.ticks(cron.startOfLastTicks(2, millis("2027-01-01T00:00Z"), end), end)
                         .toArray())
                 .containsExactly(millis("2127-01-31T23:59:58Z"), millis("2127-01-31T23:59:59Z"));
@@ -296,7 +296,7 @@ class CronExpressionTest {
                     : zone.getRules().nextTransition(day).getInstant();
             Instant from = change.minus(Duration.ofHours(30));
             Instant to = change.plus(Duration.ofHours(30));
-            assertThat(CronExpression.of(cron, zone.getId())
+            assertThat(TickSequence.of(cron, zone.getId())
                             .ticks(from.toEpochMilli(), to.toEpochMilli())
                             .toArray())
                     .as("seed %d: %s in %s at %s", seed, cron, zone, change)

@@ -5,6 +5,9 @@ import java.util.List;
 /** The section {@code jobs}. */
 @ConfigSection("Jobs and their schedules.")
 public record JobsConfig(
+        @Setting(value = "true", about = "Accept and run jobs. Nothing runs until it is used.")
+        boolean enabled,
+
         @Setting(
                 value = "[]",
                 pattern = "[^\\s/@]+",
@@ -13,15 +16,15 @@ public record JobsConfig(
         List<String> webhookHosts,
 
         @Setting(
-                value = "5000",
-                range = "1..20000",
-                about = "Maximum number of unfinished jobs per type; applies when a type is created or changed.")
+                value = "0",
+                range = "0..2147483647",
+                about = "Unfinished jobs per type, 0 for no limit; applies when a type is created or changed.")
         int waitingMax,
 
         @Setting(
                 value = "1000",
                 range = "1..10000",
-                about = "Finished jobs that the history keeps per type, and as many dead jobs.")
+                about = "Completed and cancelled jobs kept per type; applies when a type is created or changed.")
         int historyMax,
 
         @Setting(

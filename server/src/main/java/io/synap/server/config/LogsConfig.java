@@ -27,7 +27,7 @@ public record LogsConfig(
         @Setting(
                 value = "auto",
                 range = "4mb..64tb",
-                about = "Part of memory.max for logs, jobs and API monitoring together; auto uses half.")
+                about = "Part of memory.max for logs and API monitoring together; auto uses half.")
         OptionalLong storedBytesMax,
 
         @Setting(
@@ -43,7 +43,7 @@ public record LogsConfig(
         @Setting(
                 value = "auto",
                 range = "8mb..1tb",
-                about = "Heap for patterns, running jobs and log requests; auto is 3/4 of the heap above 48 MB.")
+                about = "Heap for patterns, webhook jobs and log requests; auto is 3/4 of the heap above 48 MB.")
         OptionalLong heapBytesMax,
 
         @Setting(

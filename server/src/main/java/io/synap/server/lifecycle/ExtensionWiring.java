@@ -9,6 +9,7 @@ import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
 import io.synap.logs.query.tail.LiveTailService;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.config.LogsConfig;
@@ -76,19 +77,28 @@ public final class ExtensionWiring implements AutoCloseable {
                 .setLimits(new ExtensionMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         ExtensionContext dependencies = new ExtensionContext(metrics);
-        sourceSockets =
-                config.enabled() ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv()), tls) : null;
+        boolean hasJobs = serverConfig.jobs().enabled();
+        sourceSockets = config.enabled() || hasJobs
+                ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv()), tls)
+                : null;
+        // Extensions look up these services by type, so each lambda is cast to its interface.
         if (sourceSockets != null) {
-            // Extensions look up these services by type, so each lambda is cast to its interface.
             List.of(
                             node.wallClock(),
                             sourceSockets,
                             new HttpAndMailSender(sourceSockets, config),
+                            (ExtensionFeatureLevel) node.featureLevel()::use)
+                    .forEach(dependencies::add);
+        }
+        if (hasJobs) {
+            dependencies.add(ExtensionConfigMapper.jobs(serverConfig, dependencies.get(LogAnalysisCounters.class)));
+        }
+        if (config.enabled()) {
+            List.of(
                             new AccountPasswords(),
                             (GrantorCheck) (grantor, domain, name) ->
                                     handlerDependencies().accounts().mayRead(grantor, domain, name),
                             ExtensionHistoryAdapter.of(node.history(), dataFolder),
-                            (ExtensionFeatureLevel) node.featureLevel()::use,
                             (ExtensionStorageBudget)
                                     name -> node.budget().extensions().freeBytes(node, name),
                             ExtensionCaller.completionNotifier((requester, subject, result, error) ->
@@ -98,7 +108,7 @@ public final class ExtensionWiring implements AutoCloseable {
                     .forEach(dependencies::add);
         }
         host = new ExtensionHost(
-                node, config, dependencies, () -> handlerDependencies().performance(), this::client);
+                node, serverConfig, dependencies, () -> handlerDependencies().performance(), this::client);
     }
 
     List<ExtensionMetrics> metrics() {

@@ -197,7 +197,7 @@ final class ArchitectureTest {
         moduleSeesOnly("extension", "client", "protocol");
         moduleSeesOnly("analysis");
         moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
-        moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
+        moduleSeesOnly("jobs", "extension", "client", "protocol");
         moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
         moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
     }

@@ -18,6 +18,7 @@ import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
@@ -169,7 +170,7 @@ public final class AlertRuleDescriptors {
                     "logs.list_alert_rules", "Lists the alert rules of a project.")
             .takes(
                     filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogCommandFields.CREATED_MS),
-                    LogCommandFields.LIST_OPTIONS)
+                    ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_RULE_TYPE, "The rules."))
             .route(CommandRoute.get(PROJECT_PATH + "/alerts/rules"));
     public static final CommandSpec GET_ALERT_RULE = ALL.read(
@@ -185,7 +186,7 @@ public final class AlertRuleDescriptors {
     public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
@@ -206,7 +207,7 @@ public final class AlertRuleDescriptors {
                     "logs.list_alerts", "Lists the alerts that are pending or firing.")
             .takes(
                     filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
-                    LogCommandFields.LIST_OPTIONS)
+                    ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
             .route(CommandRoute.get(PROJECT_PATH + "/alerts"));
 

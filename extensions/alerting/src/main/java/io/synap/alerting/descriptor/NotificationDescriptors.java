@@ -1,10 +1,10 @@
 package io.synap.alerting.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -14,6 +14,7 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
@@ -127,7 +128,7 @@ public final class NotificationDescriptors {
     public static final CommandSpec DELETE_CHANNEL = ALL.configure(
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
@@ -164,7 +165,7 @@ public final class NotificationDescriptors {
             .route(CommandRoute.get(PROJECT_PATH + "/alerts/silences"));
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")

@@ -13,6 +13,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectMetadataStore;
@@ -66,7 +67,7 @@ final class AlertSilenceCommands {
                 effectiveStartMillis + DURATION_MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
-                LogProjectStore.checkId(
+                ResourceIds.checkId(
                         "silence", request.text(ID, UUID.randomUUID().toString())),
                 AlertArgumentParser.parseLabels(request, MATCHERS, Map.of()),
                 startMillis,

@@ -21,6 +21,7 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.Grantor;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
 import io.synap.extension.storage.RoomHandle;
@@ -120,7 +121,7 @@ final class NotificationChannelCommands {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("channel", request.text(ID));
+        String id = ResourceIds.checkId("channel", request.text(ID));
         AlertArgumentParser.checkCanCreate(
                 metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_PER_PROJECT_MAX, ALL_CHANNELS_MAX);
         String type = request.text(TYPE);

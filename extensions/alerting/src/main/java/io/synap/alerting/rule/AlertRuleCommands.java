@@ -14,6 +14,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectRooms;
@@ -116,7 +117,7 @@ final class AlertRuleCommands {
     }
 
     private AlertRule newRule(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("rule", request.text(ID));
+        String id = ResourceIds.checkId("rule", request.text(ID));
         AlertArgumentParser.checkCanCreate(
                 metadata, AlertRule.KIND, request.project(), id, RULES_PER_PROJECT_MAX, ALL_RULES_MAX);
         return AlertRule.defaultsFor(request, id, store.nowMillis());
@@ -182,7 +183,7 @@ final class AlertRuleCommands {
         // A request with a type defines a complete rule, like a create request.
         AlertRule baseRule = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.defaultsFor(
-                        request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
+                        request, ResourceIds.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
                 : findRule(request);
         int ruleCount = metadata.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(

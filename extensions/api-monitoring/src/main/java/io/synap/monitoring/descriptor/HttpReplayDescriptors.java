@@ -205,7 +205,7 @@ public final class HttpReplayDescriptors {
             .route(CommandRoute.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete("/api/v1/replay/{id}"));
     public static final CommandSpec SEND = ALL.write(
                     "replay.send", "Sends a snapshot to a target, and compares the responses.")

@@ -1,8 +1,8 @@
 package io.synap.monitoring.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.ERROR;
 import static io.synap.extension.command.ExtensionCommandFields.SEARCH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
-import static io.synap.logs.descriptor.LogCommandFields.ERROR;
 import static io.synap.protocol.command.CommandRoute.get;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
@@ -113,7 +113,7 @@ public final class RequestMetricDescriptors {
             TRAFFIC_COUNT,
             number("share", "The country's share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
-            type("MetricPage", LogCommandFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
+            type("MetricPage", ExtensionCommandFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
     private static final FieldSchema METRIC_RANGE_TYPE = type(
             "MetricRange",
             METRIC_START_DATE,

@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -43,12 +44,15 @@ public final class TraceCommands {
     private final LogProjectStore store;
     private final LogSearchIndex index;
     private final HttpCaptureStore captureStore;
-    private final Supplier<JobService> jobs;
+    private final Supplier<Optional<JobService>> jobs;
     /** Limits concurrent searches, because each holds event pages and its tree on the heap. */
     private final Semaphore searchPermits = new Semaphore(CONCURRENT_SEARCHES_MAX, true);
 
     public TraceCommands(
-            LogProjectStore store, LogSearchIndex index, HttpCaptureStore captureStore, Supplier<JobService> jobs) {
+            LogProjectStore store,
+            LogSearchIndex index,
+            HttpCaptureStore captureStore,
+            Supplier<Optional<JobService>> jobs) {
         this.store = store;
         this.index = index;
         this.captureStore = captureStore;
@@ -119,7 +123,11 @@ public final class TraceCommands {
                 searchState.projects.stream().map(project -> new TraceRequestSearch(store, searchState, project, ids)));
         searchState.run(
                 TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), searchState, id)));
-        ids.forEach(id -> jobs.get().correlated(id, searchState.caller).forEach(run -> searchState.add(node(run))));
+        searchState.run(
+                TraceTreeNode.Kind.JOB,
+                jobs.get().stream()
+                        .flatMap(service -> service.correlated(ids, searchState.caller).stream())
+                        .map(scan -> () -> scan.readNextPage(run -> searchState.add(node(run)))));
         Deque<TraceSearchState.Scan> queueScans = new ArrayDeque<>();
         queueScans.add(new TraceQueueSearch(store.client(), searchState, ids, queueScans));
         searchState.run(TraceTreeNode.Kind.MESSAGE, queueScans);
@@ -130,16 +138,16 @@ public final class TraceCommands {
     }
 
     private static TraceTreeNode node(JobRun run) {
-        JobRun.State state = run.state();
-        TraceTreeNode node = new TraceTreeNode(TraceTreeNode.Kind.JOB, run.id(), run.id(), run.createdMs(), run.type())
-                .status(state.status(), List.of("failed", "dead").contains(state.status()))
+        long createdMillis = run.number("created_ms");
+        TraceTreeNode node = new TraceTreeNode(TraceTreeNode.Kind.JOB, run.id(), run.id(), createdMillis, run.type())
+                .status(run.status(), List.of("failed", "dead").contains(run.status()))
                 .text("type", run.type())
-                .text("error", state.error())
-                .correlation(run.correlationId())
-                .causedBy(run.causationId());
-        node.json.put("attempts", state.attempts());
-        if (state.endedMs() > 0) {
-            node.json.put("duration_ms", Math.max(0, state.endedMs() - run.createdMs()));
+                .text("error", run.text("last_error"))
+                .correlation(run.text("correlation_id"))
+                .causedBy(run.text("causation_id"));
+        node.json.put("attempts", run.number("attempts"));
+        if (run.number("ended_ms") > 0) {
+            node.json.put("duration_ms", Math.max(0, run.number("ended_ms") - createdMillis));
         }
         return node;
     }

@@ -4,6 +4,7 @@ import io.synap.client.live.Listening;
 import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.command.ResourceIds;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.monitoring.request.RequestRecordStore;
@@ -126,7 +127,7 @@ public final class RequestRollupWorker {
 
     /** Signals that a project may have unaggregated records. Does not block. */
     synchronized void wake(String project) {
-        if (!started || !LogProjectStore.isId(project) || dueMillisByProject.size() >= ProjectMetadataStore.ITEMS_MAX) {
+        if (!started || !ResourceIds.isId(project) || dueMillisByProject.size() >= ProjectMetadataStore.ITEMS_MAX) {
             return;
         }
         dueMillisByProject.put(project, 0L);

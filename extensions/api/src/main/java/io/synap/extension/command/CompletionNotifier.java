@@ -19,7 +19,7 @@ public interface CompletionNotifier {
     /**
      * Like {@link ExtensionRequest.Caller#publishCompletion}, for a stored recipient.
      *
-     * @param subject the project id, or the job id if the type is {@code job}
+     * @param subject the project id
      */
     void completed(Recipient recipient, String subject, String type, boolean succeeded, Map<String, Object> data);
 }

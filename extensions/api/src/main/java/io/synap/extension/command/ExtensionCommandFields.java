@@ -1,10 +1,14 @@
 package io.synap.extension.command;
 
+import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
 
 import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Spelling.Format;
 
 /** The fields that the commands of all extensions have in common. Immutable. */
@@ -28,6 +32,21 @@ public final class ExtensionCommandFields {
             .withCanonicalName("from_ms", Format.MILLIS_OR_TEXT, "Only entries from this time on.");
     public static final Field TO =
             string("to", "Only entries before this time.").withCanonicalName("to_ms", Format.MILLIS_OR_TEXT);
+    public static final Field WAS_DELETED = flag("deleted", "Whether the resource was deleted.");
+
+    /** The error member of a list reply's envelope, which is null because the request succeeded. */
+    public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
+
+    public static final FieldSchema PAGE_POSITION = FieldSchema.of(
+            integer("limit", "The maximum number of items of this page."),
+            OFFSET,
+            integer("total", "The number of items on all pages; null if not all were read.")
+                    .orNull(),
+            string("cursor", "The cursor for the next page; null on the last one.")
+                    .orNull());
+    public static final FieldSchema PAGING = optional(ORDER_BY, ORDER, LIMIT, OFFSET, CURSOR);
+    public static final FieldSchema LIST_OPTIONS =
+            FieldSchema.of(optional(SEARCH), PAGING).withFilters();
 
     private ExtensionCommandFields() {}
 }

@@ -17,15 +17,4 @@ public interface ExtensionHandler {
      * @throws IOException if the body cannot be read; the caller receives MALFORMED
      */
     ExtensionReply handle(ExtensionRequest request) throws IOException;
-
-    /**
-     * Offers the request before {@link #handle}, usually on an event loop, so this must not block. A handler that
-     * accepts it answers later. The next command of the connection starts at once, so the extension must keep their
-     * order.
-     *
-     * @return false to have {@link #handle} execute the request
-     */
-    default boolean offer(AsyncCall call) {
-        return false;
-    }
 }

@@ -2,6 +2,7 @@ package io.synap.extension.http;
 
 import io.synap.extension.command.ExtensionRequest;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Clock;
@@ -50,7 +51,11 @@ public final class WebhookClient {
         hosts.check(url);
     }
 
-    /** Sends a signed request with {@link #send} and returns its 2xx status. Throws for any other status. */
+    /**
+     * Sends a signed request with {@link #send} and returns its 2xx status.
+     *
+     * @throws DeliveryException for any other status. It is permanent for 410 and with {@code Synap-No-Retry: true}
+     */
     public int post(URI url, String secret, String id, byte[] body, Duration timeout)
             throws IOException, InterruptedException {
         WebhookResponse response = send(
@@ -60,7 +65,9 @@ public final class WebhookClient {
                 List.of(secret),
                 timeout);
         if (response.status() / 100 != 2) {
-            throw response.toException(/* permanent= */ false, response.retryAfter());
+            boolean isPermanent = response.status() == HttpURLConnection.HTTP_GONE
+                    || response.header("synap-no-retry").equalsIgnoreCase("true");
+            throw response.toException(isPermanent, response.retryAfter());
         }
         return response.status();
     }

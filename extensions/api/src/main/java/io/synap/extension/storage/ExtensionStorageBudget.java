@@ -1,6 +1,6 @@
 package io.synap.extension.storage;
 
-/** The server's budget for the rooms and queues of logs, jobs and monitoring. Thread-safe. */
+/** The server's budget for the rooms and queues of logs and monitoring. Thread-safe. */
 public interface ExtensionStorageBudget {
     /** An unlimited budget for use outside the server process. The server still enforces its own budget. */
     ExtensionStorageBudget UNKNOWN = _ -> Long.MAX_VALUE;

@@ -2,7 +2,7 @@ package io.synap.extension.storage;
 
 /**
  * Controls how the server treats an extension's room (stream) or queue. The extensions' memory budget is divided into
- * shares, such as project data, unprocessed input and jobs. By default, memory is charged to the project data share.
+ * shares for project data and for unprocessed input. By default, memory is charged to the project data share.
  */
 public enum ExtensionStorageFlag {
     /** If the room exists, the extensions start with the server. */
@@ -11,8 +11,8 @@ public enum ExtensionStorageFlag {
     COPIED_TO_HEAP,
     /** Memory is charged to the share for unprocessed input. */
     BACKLOG_SHARE,
-    /** Memory is charged to the job share, including that of queues with this name as their prefix. */
-    JOB_SHARE,
+    /** The room has limits of its own, and is charged to no share. */
+    UNCHARGED,
     /** Memory is charged to the worker state portion of the data share. */
     STATE_SHARE,
     /**
@@ -24,8 +24,6 @@ public enum ExtensionStorageFlag {
     RESULTS_ON_DEMAND,
     /** The queue can carry out-of-memory alerts, so it may use half of the results reserve, within its share. */
     URGENT_QUEUE,
-    /**
-     * The queue of a built-in job, consumed by the server. It has reserved capacity even if other jobs fill the share.
-     */
+    /** The queue of a built-in job, consumed by the server. */
     BUILT_IN_QUEUE
 }

@@ -1,24 +1,20 @@
 package io.synap.jobs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.READ;
 
 import io.synap.extension.command.ExtensionDescriptorFactory;
-import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.RetrySafety;
 import java.time.Duration;
 
 /** The commands and fields of job runs. Immutable. */
@@ -66,34 +62,11 @@ public final class JobRunDescriptors {
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
-    public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job, and can wait for its end.")
-            .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID, WAIT_MS))
-            .returns(JOB_RUN_TYPE, optional(RESULT))
-            .with(CommandTrait.WAITS_ON_REQUEST)
-            .route(CommandRoute.post("/api/v1/jobs/{type}/run").withStatus(202));
-    public static final CommandSpec REPORT = ALL.write(
-                    "jobs.report", "Stores the progress or the result of a job, and renews its lease or completes it.")
-            .needs(READ)
-            .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT, COMPLETE))
-            .returns(RUN_STATE)
-            .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the history of jobs, the newest first.")
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
-            .returns(LogCommandFields.pageOf(JOB_RUN_TYPE, "The runs."))
+            .returns(JobTypeDescriptors.pageOf(JOB_RUN_TYPE, "The runs."))
             .route(CommandRoute.get("/api/v1/jobs/runs"));
-    public static final CommandSpec GET_RUN = ALL.read(
-                    "jobs.get_run", "Shows a job with its result, and can wait for its end.")
-            .takes(ID, optional(WAIT_MS))
-            .returns(RUN_STATE, optional(RESULT))
-            .with(CommandTrait.WAITS_ON_REQUEST)
-            .route(CommandRoute.get("/api/v1/jobs/runs/{id}"));
-    public static final CommandSpec CANCEL = ALL.write(
-                    "jobs.cancel", "Cancels a job that waits or runs. A job that has ended stays as it is.")
-            .takes(ID)
-            .returns(JOB_RUN_TYPE)
-            .withRetrySafety(RetrySafety.FREELY)
-            .route(CommandRoute.post("/api/v1/jobs/runs/{id}/cancel"));
 
     private JobRunDescriptors() {}
 }

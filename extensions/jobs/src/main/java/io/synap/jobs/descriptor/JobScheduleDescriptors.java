@@ -11,8 +11,8 @@ import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
-import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
@@ -23,8 +23,8 @@ import java.time.Duration;
 
 /** The commands and fields of job schedules. A tick is a firing time of a schedule's cron expression. Immutable. */
 public final class JobScheduleDescriptors {
-    public static final Field CRON =
-            string("cron", "The cron expression: five fields, six with seconds first, or a macro such as @daily.");
+    public static final Field CRON = string(
+            "cron", "Five cron fields, six with seconds first, a macro such as @daily, or an interval: @every 90s.");
     public static final Field TIME_ZONE = string("time_zone", "The zone of the expression, such as Europe/Berlin.");
     public static final Field JITTER_MS = integer(
                     "jitter_ms", "The maximum jitter that is added to a tick (a cron firing time).")
@@ -98,8 +98,8 @@ public final class JobScheduleDescriptors {
                             JobTypeDescriptors.PAUSED,
                             NEXT_MS,
                             JobTypeDescriptors.CREATED_MS),
-                    LogCommandFields.LIST_OPTIONS)
-            .returns(LogCommandFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
+                    ExtensionCommandFields.LIST_OPTIONS)
+            .returns(JobTypeDescriptors.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
             .route(CommandRoute.get("/api/v1/jobs/schedules"));
     public static final CommandSpec GET_SCHEDULE = ALL.read("jobs.get_schedule", "Shows a schedule.")
             .takes(JobRunDescriptors.ID)
@@ -113,7 +113,7 @@ public final class JobScheduleDescriptors {
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
             .takes(JobRunDescriptors.ID)
-            .returns(JobRunDescriptors.ID, LogCommandFields.WAS_DELETED)
+            .returns(JobRunDescriptors.ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
             .takes(JobRunDescriptors.ID)

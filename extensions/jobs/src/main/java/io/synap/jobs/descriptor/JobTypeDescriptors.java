@@ -1,14 +1,16 @@
 package io.synap.jobs.descriptor;
 
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
-import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
@@ -19,7 +21,9 @@ import java.time.Duration;
 
 /** The commands and fields of job types. Immutable. */
 public final class JobTypeDescriptors {
-    public static final Field TYPE = string("type", "The name of the type of job.");
+    public static final Field TYPE = string(
+            "type",
+            "The name of the job type. That of a worker type may begin with a hash tag.");
     public static final Field HANDLER = string("handler", "What executes its jobs: worker, webhook or builtin.");
     public static final Field DESCRIPTION = string("description", "The description of the job type.");
     static final Field QUEUE = string("queue", "The queue of the type.");
@@ -37,6 +41,13 @@ public final class JobTypeDescriptors {
     public static final Field IN_FLIGHT_MAX = integer(
                     "in_flight_max", "The maximum number of jobs that all workers together hold; 0 for no limit.")
             .range(0, Integer.MAX_VALUE);
+    public static final Field FAIRNESS_IN_FLIGHT_MAX = integer(
+                    "fairness_in_flight_max",
+                    "The maximum number of jobs with the same fairness_key that run at once; 0 for no limit.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field DEDUP_WINDOW_MS = integer(
+                    "dedup_window_ms", "The minimum time for which the key of a job deduplicates; 300000 by default.")
+            .range(0, Duration.ofDays(36_600));
     public static final Field RATE_MAX = integer(
                     "rate_max", "The maximum number of deliveries in any window of rate_period_ms; 0 for no limit.")
             .range(0, Integer.MAX_VALUE);
@@ -49,6 +60,8 @@ public final class JobTypeDescriptors {
     public static final Field UPSERT =
             flag("upsert", "If it exists, apply the given settings instead of failing. A pause stays as it is.");
 
+    private static final Field PAGE =
+            field("metadata", type("JobPage", ExtensionCommandFields.PAGE_POSITION), "The position of this page.");
     private static final FieldSchema JOB_TYPE_TYPE = type(
             "JobType",
             TYPE,
@@ -59,7 +72,8 @@ public final class JobTypeDescriptors {
             ATTEMPTS_MAX,
             BACKOFF_MS,
             TIMEOUT_MS,
-            optional(CONCURRENCY, IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS, CREATED_MS),
+            optional(CONCURRENCY, IN_FLIGHT_MAX, FAIRNESS_IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS),
+            optional(DEDUP_WINDOW_MS, CREATED_MS),
             PAUSED,
             integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
             integer("running", "Jobs that workers have received."),
@@ -75,8 +89,10 @@ public final class JobTypeDescriptors {
             TIMEOUT_MS,
             CONCURRENCY,
             IN_FLIGHT_MAX,
+            FAIRNESS_IN_FLIGHT_MAX,
             RATE_MAX,
-            RATE_PERIOD_MS);
+            RATE_PERIOD_MS,
+            DEDUP_WINDOW_MS);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
@@ -87,8 +103,8 @@ public final class JobTypeDescriptors {
             .route(CommandRoute.post("/api/v1/jobs").withStatus(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the statistics of their queues.")
-            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogCommandFields.LIST_OPTIONS)
-            .returns(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
+            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), ExtensionCommandFields.LIST_OPTIONS)
+            .returns(pageOf(JOB_TYPE_TYPE, "The types."))
             .route(CommandRoute.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
@@ -102,8 +118,13 @@ public final class JobTypeDescriptors {
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
-            .returns(TYPE, LogCommandFields.WAS_DELETED)
+            .returns(TYPE, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete("/api/v1/jobs/{type}"));
 
     private JobTypeDescriptors() {}
+
+    /** Returns the schema of a paginated list reply. */
+    static FieldSchema pageOf(FieldSchema items, String description) {
+        return FieldSchema.of(array("data", items, description), ExtensionCommandFields.ERROR, PAGE);
+    }
 }

@@ -14,6 +14,7 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -101,11 +102,11 @@ public final class ClassificationDescriptors {
     public static final CommandSpec UNDO_CORRECTION = ALL.configure(
                     "logs.undo_correction", "Removes the correction of a pattern.")
             .takes(ID)
-            .returns(LogCommandFields.WAS_DELETED)
+            .returns(ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec LIST_CORRECTIONS = ALL.read(
                     "logs.list_corrections", "Lists the corrections of a project, the latest first.")
-            .takes(filters(CLASS_CORRECTION_TYPE), LogCommandFields.LIST_OPTIONS)
+            .takes(filters(CLASS_CORRECTION_TYPE), ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
             .route(CommandRoute.get(PROJECT_PATH + "/classes/corrections"));
 

@@ -1,5 +1,6 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
@@ -7,7 +8,6 @@ import static io.synap.logs.descriptor.LogCommandFields.DELETED;
 import static io.synap.logs.descriptor.LogCommandFields.ENTRIES;
 import static io.synap.logs.descriptor.LogCommandFields.FORMATS;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogCommandFields.PROBLEMS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
@@ -16,6 +16,7 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -79,7 +80,7 @@ public final class FileUploadDescriptors {
                     "logs.delete_file",
                     "Hides a file and its records, or removes them with the data that was derived from them.")
             .takes(ID, optional(LogCommandFields.HARD))
-            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .route(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));
 
     private FileUploadDescriptors() {}

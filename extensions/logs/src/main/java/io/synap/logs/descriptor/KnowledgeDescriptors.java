@@ -1,9 +1,9 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -13,6 +13,7 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -141,7 +142,7 @@ public final class KnowledgeDescriptors {
     public static final CommandSpec DELETE = PROJECT_COMMANDS
             .configure("logs.knowledge.delete", "Soft-deletes an entry, or permanently removes it with its versions.")
             .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
-            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .route(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec VERSIONS = PROJECT_COMMANDS
             .read("logs.knowledge.versions", "Lists the versions of an entry.")

@@ -22,6 +22,7 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.anyOf;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -183,7 +184,7 @@ public final class LogAnalysisDescriptors {
             integer("bytes_max", "The maximum number of bytes of a project's analyses."));
     private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
             "AnalysisPage",
-            LogCommandFields.PAGE_POSITION,
+            ExtensionCommandFields.PAGE_POSITION,
             field("kept", STORAGE_USAGE_TYPE, "The project's storage usage, including soft-deleted analyses."));
     private static final FieldSchema ANALYSIS_PERFORMANCE_TYPE = type(
             "AnalysisPerformance",
@@ -245,7 +246,7 @@ public final class LogAnalysisDescriptors {
                             integer("anomalies", "Only analyses with this number of anomalies."),
                             LogCommandFields.CREATED_MS,
                             integer("ended_ms", "The time at which the analysis ended.")),
-                    LogCommandFields.LIST_OPTIONS)
+                    ExtensionCommandFields.LIST_OPTIONS)
             .returns(
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),
                     ERROR,
@@ -259,7 +260,7 @@ public final class LogAnalysisDescriptors {
     public static final CommandSpec DELETE_ANALYSIS = PROJECT_COMMANDS
             .configure("logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
             .takes(ID, optional(LogCommandFields.HARD, CANCEL_ONLY))
-            .returns(ID, STATUS, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, STATUS, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .route(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
     public static final CommandSpec COMPARE_ANALYSES = PROJECT_COMMANDS
             .read("logs.compare_analyses", "Shows what has changed since an earlier analysis.")

@@ -1,8 +1,7 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommandFields.OFFSET;
-import static io.synap.extension.command.ExtensionCommandFields.ORDER;
-import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionCommandFields.ERROR;
+import static io.synap.extension.command.ExtensionCommandFields.PAGE_POSITION;
 import static io.synap.extension.command.ExtensionCommandFields.TO;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.protocol.command.Field.array;
@@ -73,12 +72,8 @@ public final class LogCommandFields {
     static final Field FORMAT = string("format", "The format in which it was parsed.");
     public static final Field DELETED = flag("deleted", "List only soft-deleted items.");
 
-    /** The error member of a list reply's envelope, which is null because the request succeeded. */
-    public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
-
     public static final Field HARD =
             flag("hard", "Remove the resource and its data permanently, instead of soft-deleting it.");
-    public static final Field WAS_DELETED = flag("deleted", "Whether the resource was deleted.");
     static final Field REMOVED = flag("removed", "Whether the data was removed permanently.");
     public static final Field COUNT = flag("count", "Continue the scan after a full page to compute the total.");
 
@@ -94,13 +89,6 @@ public final class LogCommandFields {
             string("matched", "The words that have matched."),
             number("weight", "The weight of the evidence."));
 
-    public static final FieldSchema PAGE_POSITION = FieldSchema.of(
-            integer("limit", "The maximum number of items of this page."),
-            OFFSET,
-            integer("total", "The number of items on all pages; null if not all were read.")
-                    .orNull(),
-            string("cursor", "The cursor for the next page; null on the last one.")
-                    .orNull());
     private static final FieldSchema LOG_PAGE_TYPE = type(
             "LogPage",
             PAGE_POSITION,
@@ -117,10 +105,6 @@ public final class LogCommandFields {
             "RejectedLine",
             integer("index", "The position of the line, from 0."),
             string("message", "The reason why the line was rejected."));
-    static final FieldSchema PAGING =
-            optional(ORDER_BY, ORDER, ExtensionCommandFields.LIMIT, OFFSET, ExtensionCommandFields.CURSOR);
-    public static final FieldSchema LIST_OPTIONS =
-            FieldSchema.of(optional(ExtensionCommandFields.SEARCH), PAGING).withFilters();
     public static final Field METADATA = field("metadata", LOG_PAGE_TYPE, "The position of this page.");
 
     /** The record fields that a query can filter on. */

@@ -9,6 +9,7 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -72,7 +73,7 @@ public final class LogFormatDescriptors {
     public static final CommandSpec DELETE_FORMAT = ALL.configure(
                     "logs.delete_format", "Deletes a log format of a project. Its records stay.")
             .takes(NAME)
-            .returns(NAME, LogCommandFields.WAS_DELETED)
+            .returns(NAME, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec PREVIEW_FORMAT = ALL.read(

@@ -18,6 +18,7 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.anyOf;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -163,7 +164,7 @@ public final class LogPatternDescriptors {
                                             + " severity."),
                             USER_EDIT_FIELDS,
                             CLASSIFICATION),
-                    LogCommandFields.LIST_OPTIONS)
+                    ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
             .route(CommandRoute.get(PROJECT_PATH + "/patterns"));
     public static final CommandSpec GET_PATTERN = ALL.read(

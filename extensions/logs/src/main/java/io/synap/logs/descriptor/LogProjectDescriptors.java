@@ -1,10 +1,10 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.logs.descriptor.LogCommandFields.BYTES;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -105,7 +105,7 @@ public final class LogProjectDescriptors {
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
                     "logs.delete_project", "Soft-deletes a project, or permanently removes it with all its logs.")
             .takes(optional(LogCommandFields.HARD))
-            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .route(CommandRoute.delete(PROJECT_PATH));
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
                     "logs.restore_project", "Restores a project that was soft-deleted.")

@@ -1,18 +1,18 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.ERROR;
 import static io.synap.extension.command.ExtensionCommandFields.FROM;
 import static io.synap.extension.command.ExtensionCommandFields.LIMIT;
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionCommandFields.OFFSET;
 import static io.synap.extension.command.ExtensionCommandFields.ORDER;
+import static io.synap.extension.command.ExtensionCommandFields.PAGING;
 import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
 import static io.synap.extension.command.ExtensionCommandFields.TO;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
-import static io.synap.logs.descriptor.LogCommandFields.ERROR;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
-import static io.synap.logs.descriptor.LogCommandFields.PAGING;
 import static io.synap.logs.descriptor.LogCommandFields.RECORD_SELECTION;
 import static io.synap.logs.descriptor.LogCommandFields.UPDATED_MS;
 import static io.synap.protocol.command.Field.array;
@@ -116,7 +116,7 @@ public final class LogSearchDescriptors {
             optional(array(
                     "patterns", SEARCHED_PATTERN_TYPE, "The patterns that the question has found, the best first.")));
     private static final FieldSchema SEARCH_PAGE_TYPE = type(
-            "SearchPage", LogCommandFields.PAGE_POSITION, SEARCH_STATUS, optional(LogCommandFields.PAGE_ROW_CURSORS));
+            "SearchPage", ExtensionCommandFields.PAGE_POSITION, SEARCH_STATUS, optional(LogCommandFields.PAGE_ROW_CURSORS));
     private static final Field DATA = array("data", LOG_RECORD_TYPE, "The records.");
     private static final FieldSchema SEARCH_TERMS = optional(Q, MODE, PATTERNS, LAST_MS);
     private static final Field SEARCH_METADATA =
@@ -209,7 +209,7 @@ public final class LogSearchDescriptors {
     public static final CommandSpec DELETE_SEARCH = PROJECT_COMMANDS
             .configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec RUN_SEARCH = PROJECT_COMMANDS
             .read("logs.run_search", "Runs a saved search.")

@@ -13,6 +13,7 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -85,7 +86,7 @@ public final class LogSourceDescriptors {
                             LogProjectDescriptors.LAST_MS,
                             LogCommandFields.CREATED_MS,
                             LogCommandFields.DELETED_MS),
-                    LogCommandFields.LIST_OPTIONS)
+                    ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
             .route(CommandRoute.get(PROJECT_PATH + "/streaming/sources"));
     public static final CommandSpec GET_SOURCE = ALL.read(

@@ -1,10 +1,10 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.extension.command.ExtensionCommandFields.LIST_OPTIONS;
 import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
 import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.logs.descriptor.LogCommandFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.CommandTrait.SECRETS;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;

@@ -89,7 +89,7 @@ public final class TicketDescriptors {
             .route(CommandRoute.post(PROJECT_PATH + "/mcp/tickets").withStatus(201));
     public static final CommandSpec LIST_TICKETS = ALL.read(
                     "logs.list_tickets", "Lists the tickets of a project, the newest first.")
-            .takes(optional(ExtensionCommandFields.ROW_CURSORS), filters(TICKET_HEADER), LogCommandFields.LIST_OPTIONS)
+            .takes(optional(ExtensionCommandFields.ROW_CURSORS), filters(TICKET_HEADER), ExtensionCommandFields.LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
             .route(CommandRoute.get(PROJECT_PATH + "/mcp/tickets"));
     public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")
@@ -103,7 +103,7 @@ public final class TicketDescriptors {
             .route(CommandRoute.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
             .takes(ID)
-            .returns(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
 
     private TicketDescriptors() {}

@@ -4,6 +4,7 @@ import io.synap.client.SynapClient;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.storage.ExtensionHistory;
 import io.synap.extension.storage.ExtensionStorageBudget;
@@ -15,7 +16,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /**
@@ -30,25 +30,6 @@ public record LogProjectStore(
         ExtensionHistory history,
         LogAnalysisCounters counters,
         Clock clock) {
-    private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-
-    public static boolean isId(String text) {
-        return ID.matcher(text).matches();
-    }
-
-    /**
-     * Checks the id of a project, a source or a file.
-     *
-     * @throws SynapException INVALID_ARGUMENT
-     */
-    public static String checkId(String kind, String id) {
-        if (!isId(id)) {
-            throw ExtensionRequest.invalid("the id of a " + kind
-                    + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
-        }
-        return id;
-    }
-
     /**
      * The rooms of a project that is not deleted.
      *
@@ -91,7 +72,7 @@ public record LogProjectStore(
     public LogProjectDefinition newProject(String id, long memoryBytes) {
         long now = clock.millis();
         return new LogProjectDefinition(
-                checkId("project", id),
+                ResourceIds.checkId("project", id),
                 id,
                 "",
                 "UTC",
@@ -157,7 +138,7 @@ public record LogProjectStore(
      * @throws SynapException PROJECT_NOT_FOUND if it is deleted, or if it may not be created
      */
     public void ensureProject(String id, boolean mayCreate) {
-        checkId("project", id);
+        ResourceIds.checkId("project", id);
         metadata.runExclusively(() -> {
             Optional<LogProjectDefinition> existing = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
             if (existing.isEmpty() && mayCreate) {

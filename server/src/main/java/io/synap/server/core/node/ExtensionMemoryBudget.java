@@ -3,6 +3,7 @@ package io.synap.server.core.node;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -14,7 +15,6 @@ import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.protocol.oplog.StreamOperation;
 import io.synap.protocol.oplog.StreamOperation.Trim;
-import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ExtensionMemoryUsage.Entry;
 import io.synap.server.core.node.ExtensionMemoryUsage.Kind;
@@ -22,7 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -30,19 +29,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The memory budget for the internal rooms (streams) and queues of the extensions: log analysis, jobs and monitoring.
+ * The memory budget for the internal rooms (streams) and queues of log analysis, monitoring and alerting.
  * They are all in one shard, whose lock guards the usage. Thread-safe. Operations are passed as native addresses.
  *
- * <p>The budget has three fixed shares:
+ * <p>The budget has two fixed shares:
  *
  * <ul>
  * <li>1/8 for <em>backlogs</em>: ingested log lines that workers have not processed yet.
- * <li>1/4 for job queues and the job ledger (the room with job state).
  * <li>The rest for the data of projects (tenants), each of which also has its own <em>ceiling</em>. This data is either
  * evictable or <em>pinned</em> (never evicted); mined log patterns are pinned.
  * </ul>
  *
- * <p>A backlog or job queue may grow while it is smaller than the free part of its share, so a busy one leaves memory
+ * <p>A backlog may grow while it is smaller than the free part of its share, so a busy one leaves memory
  * for the others. A write of any size is admitted while its share is not full.
  *
  * <p>A write that leads to freeing memory, such as a worker's results, gets an <em>overdraft</em>: the number of bytes
@@ -66,16 +64,12 @@ public final class ExtensionMemoryBudget {
      */
     private static final int SMALL_WRITE_BYTES_MAX = 256;
 
-    /** Built-in jobs free memory, so each of their queues may hold this much while other jobs fill the share. */
-    private static final long BUILT_IN_QUEUE_BYTES = 64 << 10;
-
     private static final int EVICTIONS_PER_WRITE_MAX = 64;
     private static final byte[] PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final byte[] BENCHMARK_PREFIX =
             ExtensionMemoryUsage.BENCHMARK_PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final int EXTENSION_SHARD = HashSlots.shardOf(PREFIX);
-
-    private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(ExtensionStorageFlag.BUILT_IN_QUEUE);
 
     /** The settings {@code logs.stored_bytes_max}, {@code logs.project_bytes_max} and {@code logs.project_ceilings}. */
     public record Limits(OptionalLong bytesMax, OptionalLong projectBytesMax, Map<String, Long> ceilings) {}
@@ -108,12 +102,8 @@ public final class ExtensionMemoryBudget {
         return bytesMax() / 8;
     }
 
-    private long jobShareBytes() {
-        return bytesMax() / 4;
-    }
-
     private long dataShareBytes() {
-        return bytesMax() - backlogShareBytes() - jobShareBytes();
+        return bytesMax() - backlogShareBytes();
     }
 
     private long projectCeiling(Entry entry) {
@@ -125,11 +115,12 @@ public final class ExtensionMemoryBudget {
 
     /**
      * Whether this budget applies to an operation on a room or queue. The built-in benchmark is exempt, because it
-     * checks the memory itself.
+     * checks the memory itself. Job queues are exempt, because they use the memory of ordinary queues.
      */
     static boolean appliesTo(long operation) {
         return keyStartsWith(operation, PREFIX)
                 && !keyStartsWith(operation, BENCHMARK_PREFIX)
+                && !keyStartsWith(operation, JOB_QUEUE_PREFIX)
                 && (EncodedOperation.database(operation) == 0
                         || EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH);
     }
@@ -141,9 +132,7 @@ public final class ExtensionMemoryBudget {
 
     public long usedBytes(DataNode node) {
         return readUsageUnderLock(
-                node,
-                currentUsage ->
-                        currentUsage.totals.data() + currentUsage.totals.jobs() + currentUsage.totals.of(Kind.BACKLOG));
+                node, currentUsage -> currentUsage.totals.data() + currentUsage.totals.of(Kind.BACKLOG));
     }
 
     /** Returns the bytes by which a room or queue may still grow; not positive if it is full. */
@@ -174,13 +163,7 @@ public final class ExtensionMemoryBudget {
             // hence the division by 2. Only 7/8 of the share is offered, so that backpressure starts before the hard
             // limit.
             case BACKLOG -> (backlogShareBytes() / 8 * 7 - totals.of(Kind.BACKLOG) - entry.bytes) / 2;
-            // The same rule as for backlogs, with a guaranteed minimum for built-in queues.
-            case JOB_QUEUE ->
-                Math.max(
-                        (jobShareBytes() - totals.jobs() - entry.bytes) / 2,
-                        BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
-            // The ledger may use half of the job share.
-            case JOB_LEDGER -> jobShareBytes() / 2 - entry.bytes;
+            case UNCHARGED -> UNLIMITED;
             // Patterns may use at most half of their project's ceiling, and no more than is still free within 3/4 of
             // the data share.
             case PATTERNS ->
@@ -270,14 +253,10 @@ public final class ExtensionMemoryBudget {
                     ErrorCode.TOO_MANY_REQUESTS,
                     "unprocessed lines fill their share of logs.stored_bytes_max; retry later");
         }
-        if (entry.kind == Kind.JOB_QUEUE && freeBytes(totals, entry) <= 0) {
-            throw recordRefusal(
-                    ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
-        }
         if (isControlEvent) {
             return UNLIMITED;
         }
-        if (!entry.has(ExtensionStorageFlag.JOB_SHARE)) {
+        if (entry.kind != Kind.UNCHARGED) {
             checkNonEvictableLimits(totals, entry);
         }
         return 0;
@@ -292,7 +271,7 @@ public final class ExtensionMemoryBudget {
         int thresholdEighths = switch (entry.kind) {
             case PATTERNS -> 6;
             case BACKLOG, EVICTABLE -> 7;
-            case PINNED, JOB_QUEUE, JOB_LEDGER -> 8;
+            case PINNED, UNCHARGED -> 8;
         };
         if (entry.projectTotals.pinned() >= projectCeiling(entry) / 8 * thresholdEighths) {
             throw recordRefusal(

@@ -5,6 +5,7 @@ import io.synap.engine.queue.Queue;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.server.core.extension.ExtensionRegistry;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory usage of the internal rooms and queues of log analysis, jobs and monitoring, by kind and by project
+ * The memory usage of the internal rooms and queues of log analysis and monitoring, by kind and by project
  * (tenant). It is the result of a scan of their shard, plus the writes admitted since. {@link ExtensionMemoryBudget}
  * enforces the limits. Guarded by the shard's lock.
  */
@@ -43,9 +44,8 @@ final class ExtensionMemoryUsage {
     enum Kind {
         /** Ingested input that workers have not processed yet. */
         BACKLOG,
-        JOB_QUEUE,
-        /** The room with the state of jobs. */
-        JOB_LEDGER,
+        /** A room that belongs to no share. */
+        UNCHARGED,
         /** Mined log patterns, which are never evicted. */
         PATTERNS,
         /** Data with a retention by size, or with history on disk. */
@@ -70,15 +70,11 @@ final class ExtensionMemoryUsage {
         long data() {
             return pinned() + of(Kind.EVICTABLE);
         }
-
-        long jobs() {
-            return of(Kind.JOB_QUEUE) + of(Kind.JOB_LEDGER);
-        }
     }
 
     /**
      * The usage of one room or queue. Its name has the form {@code prefix:role} or {@code prefix:role:project}; the
-     * role determines the storage flags. For a job queue, the third part is the job type.
+     * role determines the storage flags.
      */
     final class Entry {
         final String name;
@@ -96,14 +92,14 @@ final class ExtensionMemoryUsage {
             flags = ExtensionRegistry.flagsOf(parts[1]);
             if (has(ExtensionStorageFlag.BACKLOG_SHARE)) {
                 kind = Kind.BACKLOG;
-            } else if (has(ExtensionStorageFlag.JOB_SHARE)) {
-                kind = parts.length == 2 ? Kind.JOB_LEDGER : Kind.JOB_QUEUE;
+            } else if (has(ExtensionStorageFlag.UNCHARGED)) {
+                kind = Kind.UNCHARGED;
             } else if (has(ExtensionStorageFlag.STATE_SHARE)) {
                 kind = Kind.PATTERNS;
             } else {
                 kind = isEvictable ? Kind.EVICTABLE : Kind.PINNED;
             }
-            project = parts.length == 3 && kind != Kind.JOB_QUEUE ? parts[2] : "";
+            project = parts.length == 3 ? parts[2] : "";
             projectTotals = projects.computeIfAbsent(project, _ -> new Totals());
             if (kind == Kind.EVICTABLE) {
                 totals.evictable.add(this);
@@ -156,7 +152,7 @@ final class ExtensionMemoryUsage {
     private boolean addIfReserved(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean hasReservedPrefix = name.startsWith(ReservedNames.PREFIX);
-        if (hasReservedPrefix && !name.startsWith(BENCHMARK_PREFIX)) {
+        if (hasReservedPrefix && !name.startsWith(BENCHMARK_PREFIX) && !name.startsWith(JobStorageNames.PREFIX)) {
             Entry entry = entry(name, room);
             // A room with tiered storage cannot move everything to disk: the in-memory index (outline) of its sealed
             // events stays, as does a tail smaller than the minimum file size. Count those bytes as pinned, so that

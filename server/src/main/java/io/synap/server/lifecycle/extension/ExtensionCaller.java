@@ -161,7 +161,7 @@ public record ExtensionCaller(
     public static CompletionNotifier completionNotifier(CompletionEventPublisher.CompletionListener reports) {
         return (recipient, subject, type, succeeded, data) -> reports.onCompleted(
                 new OperationRequester(recipient.requestId(), recipient.userId(), recipient.hasRequestRoom()),
-                new CompletionEventPublisher.Subject(type, type.equals("job") ? type : "project", subject),
+                new CompletionEventPublisher.Subject(type, "project", subject),
                 data,
                 succeeded ? null : String.valueOf(data.getOrDefault("error", "it failed")));
     }

@@ -7,6 +7,7 @@ import io.synap.extension.settings.AiSettings;
 import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.jobs.JobSettings;
 import io.synap.logs.store.AnalysisRetention;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogHistorySettings;
 import io.synap.logs.store.LogIndexSettings;
@@ -16,7 +17,6 @@ import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.monitoring.window.RollupSettings;
 import io.synap.server.config.AiConfig;
 import io.synap.server.config.JobsConfig;
-import io.synap.server.config.LimitsConfig;
 import io.synap.server.config.LogsConfig;
 import io.synap.server.config.MonitorConfig;
 import io.synap.server.config.ReplayConfig;
@@ -40,7 +40,7 @@ public final class ExtensionConfigMapper {
     private ExtensionConfigMapper() {}
 
     /**
-     * Returns one settings object per extension; extensions look them up by type.
+     * Returns the settings of the extensions that {@code logs.enabled} enables; they look them up by type.
      *
      * @param roomsBytesMax the memory limit for rooms (streams); 0 for no limit
      */
@@ -49,8 +49,7 @@ public final class ExtensionConfigMapper {
                 logs(serverConfig, roomsBytesMax, dataFolder),
                 notifications(serverConfig.logs()),
                 monitor(serverConfig.monitor()),
-                replay(serverConfig.replay(), roomsBytesMax),
-                jobs(serverConfig.jobs(), serverConfig.limits()));
+                replay(serverConfig.replay(), roomsBytesMax));
     }
 
     /**
@@ -171,12 +170,15 @@ public final class ExtensionConfigMapper {
                 roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 8));
     }
 
-    private static JobSettings jobs(JobsConfig config, LimitsConfig limits) {
+    /** Returns the settings of jobs. The jobs that the server executes may use an eighth of the extensions' heap. */
+    public static JobSettings jobs(SynapConfig serverConfig, LogAnalysisCounters counters) {
+        JobsConfig config = serverConfig.jobs();
         return new JobSettings(
                 config.webhookHosts(),
                 config.waitingMax(),
                 config.historyMax(),
                 config.defaultsPaused(),
-                limits.commandBatchMax());
+                serverConfig.logs().heapBytes() / 8,
+                counters.jobHeapBytes);
     }
 }

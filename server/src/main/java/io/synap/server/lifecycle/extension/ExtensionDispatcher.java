@@ -11,7 +11,6 @@ import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
@@ -151,7 +150,7 @@ public final class ExtensionDispatcher {
             Content content,
             Function<ExtensionReply, T> encode,
             Consumer<T> respond) {
-        host.ensureEnabled();
+        host.ensureEnabled(command);
         ExtensionCaller caller = caller(command, call, arguments);
         // Throws unless this node serves the shard with the extensions' data. The argument is a bit mask of shards.
         access.requireShardsServed(1L << ExtensionHost.EXTENSION_SHARD);
@@ -164,36 +163,19 @@ public final class ExtensionDispatcher {
                     + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
-        long waitMillis = command.has(CommandTrait.WAITS_ON_REQUEST)
-                ? Math.max(0, request.json(CommonCommandFields.WAIT_MS).asLong())
-                : 0;
         ExtensionCall<T> running = new ExtensionCall<>(
-                request, caller.effects(), heap, call.revocationCheck(), call.remainingWaitMillis(waitMillis), encode);
+                request, caller.effects(), heap, call.revocationCheck(), encode, new CompletableFuture<>());
         runInOrder(command, call, () -> host.execute(command, running));
         call.await(running.result(), result -> {
             // The handler wrote through its own client. Count those writes as this call's, so that the reply meets its
             // durability requirement.
-            if (command.writes() && running.isAnsweredLater()) {
-                access.adoptSyncedShardWrites(ExtensionHost.EXTENSION_SHARD);
-            } else if (command.writes()) {
+            if (command.writes()) {
                 access.holdReplyForShardWrites(ExtensionHost.EXTENSION_SHARD);
             }
             respond.accept(result);
         });
         if (command.mayBlock() || command.has(RedisCommandFlag.NO_AUTH)) {
             call.onDisconnect(() -> caller.disconnected().set(true));
-        } else if (waitMillis > 0) {
-            endWaitWithClient(command, call, running::endWait);
-        }
-    }
-
-    /** Ends a wait when its client disconnects or cancels it, or renews a token, which may grant less. */
-    private static void endWaitWithClient(CommandSpec command, CommandCall call, Runnable endWait) {
-        call.onRenewal(_ -> endWait.run());
-        if (command.writes()) {
-            call.onEarlyEnd(endWait);
-        } else {
-            call.onCancel(endWait);
         }
     }
 

@@ -59,7 +59,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
         release(bytes);
     }
 
-    /** Called when the handler has ended, or only waits. */
+    /** Called when the handler has ended. */
     void close() {
         release(reservedBytes);
     }

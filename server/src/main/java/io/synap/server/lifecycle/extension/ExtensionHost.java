@@ -2,6 +2,7 @@ package io.synap.server.lifecycle.extension;
 
 import io.synap.client.SynapClient;
 import io.synap.engine.Shard;
+import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -9,6 +10,8 @@ import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
+import io.synap.jobs.JobService;
+import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.LogAnalysisService;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
@@ -27,6 +30,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.config.LogsConfig;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExtensionMemoryBudget;
@@ -39,6 +43,9 @@ import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +74,7 @@ import org.slf4j.LoggerFactory;
  * data.
  *
  * <p>{@link ExtensionDispatcher} validates a command on the event loop and calls {@link #execute}. The handler runs in
- * {@link ExtensionThreadPools}, where it may block, unless it {@linkplain ExtensionHandler#offer answers later}.
+ * {@link ExtensionThreadPools}, where it may block.
  *
  * <p>Thread-safe. The runtime is created, started and stopped under this object's lock, which event loops must not
  * take.
@@ -81,8 +88,10 @@ public final class ExtensionHost implements AutoCloseable {
     private static final Duration RUNTIME_STOP_TIMEOUT = Duration.ofSeconds(3);
 
     private final DataNode node;
-    /** The setting {@code logs.enabled}, which switches all extensions, not only log analysis. */
-    private final boolean enabled;
+    private final List<Extension> enabledExtensions;
+
+    /** The disabled setting for each command of a disabled extension. */
+    private final Map<CommandSpec, String> disabledCommands = new HashMap<>();
 
     private final ExtensionContext dependencies;
     private final long heapBytesMax;
@@ -93,7 +102,7 @@ public final class ExtensionHost implements AutoCloseable {
     private final @Nullable HttpAccessLogWriter accessLogWriter;
     private final Semaphore pollerPermits = new Semaphore(ExtensionSubscriptionPoller.SUBSCRIPTIONS_MAX);
 
-    /** Null if the extensions are switched off. */
+    /** Null if log analysis is disabled. */
     private final @Nullable LiveTailService tails;
     /** Starts and stops the runtime. It has a thread only while it has work. */
     private final ScheduledThreadPoolExecutor lifecycleExecutor = new ScheduledThreadPoolExecutor(
@@ -124,12 +133,25 @@ public final class ExtensionHost implements AutoCloseable {
      */
     public ExtensionHost(
             DataNode node,
-            LogsConfig config,
+            SynapConfig serverConfig,
             ExtensionContext dependencies,
             Supplier<ServerMetricSource> serverMetrics,
             Supplier<SynapClient> clientFactory) {
         this.node = node;
-        this.enabled = config.enabled();
+        LogsConfig config = serverConfig.logs();
+        Map<String, Boolean> switches = Map.of(
+                "logs.enabled",
+                config.enabled(),
+                "jobs.enabled",
+                serverConfig.jobs().enabled());
+        enabledExtensions = ExtensionRegistry.ALL.stream()
+                .filter(extension -> Objects.requireNonNull(switches.get(extension.enablingSetting())))
+                .toList();
+        for (Extension extension : ExtensionRegistry.ALL) {
+            if (!enabledExtensions.contains(extension)) {
+                extension.commands().forEach(command -> disabledCommands.put(command, extension.enablingSetting()));
+            }
+        }
         this.dependencies = dependencies;
         this.heapBytesMax = config.heapBytes();
         this.counters = dependencies.get(LogAnalysisCounters.class);
@@ -140,8 +162,8 @@ public final class ExtensionHost implements AutoCloseable {
         counters.storedBytes = () -> budget.usedBytes(node);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
-        this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
-        ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
+        this.tails = config.enabled() ? new LiveTailService(() -> analysis().store()) : null;
+        ApiMonitorSettings monitor = config.enabled() ? dependencies.get(ApiMonitorSettings.class) : null;
         this.accessLogWriter = monitor != null && !monitor.paths().isEmpty()
                 ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node)
                 : null;
@@ -153,7 +175,7 @@ public final class ExtensionHost implements AutoCloseable {
     /** Starts tracking the node's role. Called before clients are served. */
     public void open(AuditLog auditLog) {
         audit = auditLog;
-        if (enabled) {
+        if (!enabledExtensions.isEmpty()) {
             node.onRoleOrPlacementChange(EXTENSION_SHARD, this::onRoleChange);
             if (isWritable() && hasExtensionData()) {
                 onRoleChange();
@@ -166,7 +188,7 @@ public final class ExtensionHost implements AutoCloseable {
      * becomes the leader. An event loop calls this periodically.
      */
     public void enterStandbyIfFollower() {
-        if (enabled && !closed && !hasEnteredStandby && node.role() == ReplicationRole.REPLICA && hasExtensionData()) {
+        if (tails != null && !closed && !hasEnteredStandby && node.role() == ReplicationRole.REPLICA && hasExtensionData()) {
             hasEnteredStandby = true;
             onRoleChange();
         }
@@ -257,7 +279,7 @@ public final class ExtensionHost implements AutoCloseable {
             ExtensionContext context = dependencies.copy();
             context.add(runtimeClient);
             context.add(serverMetrics.get());
-            current = new ExtensionRuntime(context);
+            current = new ExtensionRuntime(enabledExtensions, context);
             runtime = current;
         }
         // Another node may have written in the meantime, so the loaded state is stale. Stopping also cleans up after a
@@ -301,37 +323,54 @@ public final class ExtensionHost implements AutoCloseable {
         return runtime != null;
     }
 
-    /** @throws SynapException NOT_SUPPORTED */
+    /** @throws SynapException NOT_SUPPORTED if the command's extension is disabled */
+    void ensureEnabled(CommandSpec command) {
+        String setting = disabledCommands.get(command);
+        if (setting != null) {
+            throw new SynapException(ErrorCode.NOT_SUPPORTED, setting + " is false");
+        }
+    }
+
+    /** @throws SynapException NOT_SUPPORTED if log analysis is disabled */
     void ensureEnabled() {
-        if (!enabled) {
+        if (tails == null) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "logs.enabled is false");
         }
     }
 
-    /**
-     * Offers a request to its handler, and otherwise executes it on a thread of the pools, which also encodes the reply.
-     * Does not block or throw. The result completes when the next command of the connection may start.
-     */
+    /** Executes a request on a thread of the pools, which also encodes the reply. Does not block. */
     <T> CompletableFuture<?> execute(CommandSpec command, ExtensionCall<T> call) {
-        ExtensionRuntime current = runtime;
+        CompletableFuture<T> reply;
         try {
-            if (current != null
-                    && !closed
-                    && started == isWritable()
-                    && current.handler(command).offer(call)) {
-                return CompletableFuture.completedFuture(true);
-            }
-            return pools.run(command, call.request().projectOrTenantHeader(), () -> handle(command, call))
-                    .whenComplete((reply, failure) -> {
-                        if (failure == null) {
-                            reply.ifPresent(call::completeEncoded);
-                        } else {
-                            call.fail(failure);
-                        }
-                    });
+            reply = pools.run(command, call.request().projectOrTenantHeader(), () -> handle(command, call));
         } catch (RuntimeException e) {
-            call.fail(e);
-            return call.result();
+            reply = CompletableFuture.failedFuture(e);
+        }
+        return reply.whenComplete((encoded, failure) -> {
+            call.heap().close();
+            var _ = failure == null
+                    ? call.result().complete(encoded)
+                    : call.result().completeExceptionally(failure);
+        });
+    }
+
+    /**
+     * Creates the queue of a job type if it is missing. The result says whether the type exists. Does not block.
+     * Requires that jobs are enabled, and that this node may write the extensions' shard.
+     */
+    public CompletableFuture<Boolean> repairJobQueue(String type) {
+        // UPDATE_TYPE is not executed; it only selects the pool.
+        return pools.run(
+                JobTypeDescriptors.UPDATE_TYPE,
+                "",
+                () -> getOrStartRuntime().get(JobService.class).repairQueue(type));
+    }
+
+    /** Aborts the webhook call of a job that was cancelled. Does not block, so the caller may hold a shard's lock. */
+    public void onJobCancelled(String queue, long messageId) {
+        ExtensionRuntime current = runtime;
+        if (current != null) {
+            current.find(JobService.class).ifPresent(jobs -> jobs.onCancelled(queue, messageId));
         }
     }
 
@@ -367,8 +406,8 @@ public final class ExtensionHost implements AutoCloseable {
                 () -> analysis().analyses().readFinalStatus(id));
     }
 
-    /** Returns the encoded reply; empty if the handler answers later. */
-    private <T> Optional<T> handle(CommandSpec command, ExtensionCall<T> call) throws IOException {
+    /** Returns the encoded reply. */
+    private <T> T handle(CommandSpec command, ExtensionCall<T> call) throws IOException {
         if (call.request().caller().isDisconnected()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client disconnected while the request was queued");
         }
@@ -381,13 +420,12 @@ public final class ExtensionHost implements AutoCloseable {
         try (CutoverGate.Permit _ = node.groups().cutoverGate().enter(EXTENSION_SHARD)) {
             // Starting the runtime can take seconds, so the revocation is checked afterwards.
             ExtensionHandler handler = getOrStartRuntime().handler(command);
-            call.ensureNotAbandoned();
+            if (call.isRevoked().getAsBoolean()) {
+                throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
+            }
 
             if (!node.engine().shard(EXTENSION_SHARD).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
-            }
-            if (handler.offer(call)) {
-                return Optional.empty();
             }
 
             // The handler's in-process calls record their writes in the thread's effects.
@@ -395,7 +433,7 @@ public final class ExtensionHost implements AutoCloseable {
                 reply = handler.handle(call.request());
             }
         }
-        return Optional.of(call.encode(reply));
+        return call.encode().apply(reply);
     }
 
     /**

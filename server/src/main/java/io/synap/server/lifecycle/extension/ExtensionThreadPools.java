@@ -183,7 +183,7 @@ final class ExtensionThreadPools {
     }
 
     /** Converts the failure of an in-process call to the client's error. Other failures stay. */
-    static Throwable mapStorageFailure(Throwable failure) {
+    private static Throwable mapStorageFailure(Throwable failure) {
         if (failure instanceof SynapClientException clientFailure) {
             SynapException error = StorageErrorMapper.of(clientFailure);
             return error.code() == ErrorCode.INTERNAL ? clientFailure : error;

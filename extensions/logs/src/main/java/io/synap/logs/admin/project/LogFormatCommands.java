@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LogFormatDescriptors;
 import io.synap.logs.parse.LogFileReader;
@@ -69,7 +70,7 @@ public final class LogFormatCommands {
     }
 
     private LogFormatDefinition requestedFormat(ExtensionRequest request) {
-        String name = LogProjectStore.checkId("format", request.text(NAME));
+        String name = ResourceIds.checkId("format", request.text(NAME));
         return storedFormats(request).definitions().stream()
                 .filter(format -> format.name().equals(name))
                 .findFirst()
@@ -98,7 +99,7 @@ public final class LogFormatCommands {
     }
 
     private static LogFormatDefinition parseDefinition(ExtensionRequest request, String name) {
-        if (!LogProjectStore.isId(name)) {
+        if (!ResourceIds.isId(name)) {
             throw ExtensionRequest.invalid(
                     "name has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }

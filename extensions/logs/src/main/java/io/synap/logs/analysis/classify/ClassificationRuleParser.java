@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.classify;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.command.ResourceIds;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -102,7 +102,7 @@ final class ClassificationRuleParser {
                                 members,
                                 "id",
                                 "1 to 64 letters, digits and ._-",
-                                text -> Optional.of(text).filter(LogProjectStore::isId))
+                                text -> Optional.of(text).filter(ResourceIds::isId))
                         .orElseThrow(() -> invalidAt(node, "the rule has no id")),
                 parseMember(members, "category", LogErrorCategory.CHOICES, LogErrorCategory::of)
                         .orElse(null),

@@ -15,6 +15,7 @@ import static io.synap.logs.descriptor.LogFindingDescriptors.SUPPORT_MIN;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.LogScanExecutor;
 import io.synap.logs.analysis.correlation.CorrelationDetector.Dimension;
@@ -67,7 +68,7 @@ public final class CorrelationCommands {
     private List<String> projects(ExtensionRequest request) {
         List<String> additional = request.arrayOrCommaList(PROJECTS, PROJECTS_MAX);
         additional.forEach(
-                project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));
+                project -> request.caller().require(Permission.READ, ResourceIds.checkId("project", project)));
         return Stream.concat(Stream.of(request.project()), additional.stream())
                 .distinct()
                 .map(project -> store.metadata().project(project).id())

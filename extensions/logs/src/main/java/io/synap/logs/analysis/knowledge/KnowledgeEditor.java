@@ -11,6 +11,7 @@ import static io.synap.logs.descriptor.LogCommandFields.HARD;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.mining.pattern.StoredPatternReader;
@@ -39,7 +40,7 @@ final class KnowledgeEditor {
     }
 
     static String checkId(String id) {
-        if (LogProjectStore.checkId("knowledge entry", id).startsWith(KnowledgeEntry.PUBLIC_PREFIX)) {
+        if (ResourceIds.checkId("knowledge entry", id).startsWith(KnowledgeEntry.PUBLIC_PREFIX)) {
             throw ExtensionRequest.invalid("the id of an entry must not start with " + KnowledgeEntry.PUBLIC_PREFIX);
         }
         return id;

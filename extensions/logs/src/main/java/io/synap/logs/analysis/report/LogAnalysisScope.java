@@ -7,6 +7,7 @@ import static io.synap.logs.descriptor.LogCommandFields.SOURCE;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
@@ -80,7 +81,7 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
     /** @throws SynapException FILE_NOT_FOUND */
     UploadedFileMetadata storedFile(LogProjectStore store, String project) {
         return store.metadata()
-                .find(UploadedFileMetadata.KIND, project, LogProjectStore.checkId("file", file))
+                .find(UploadedFileMetadata.KIND, project, ResourceIds.checkId("file", file))
                 .filter(upload -> upload.deletedMillis() == 0)
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + file + "'"));
     }

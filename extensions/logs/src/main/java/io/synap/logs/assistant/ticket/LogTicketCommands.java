@@ -14,6 +14,7 @@ import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.ConsoleLinks;
@@ -99,7 +100,7 @@ public final class LogTicketCommands {
         String generatedId = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
         long now = store.nowMillis();
         return new Ticket(
-                LogProjectStore.checkId("ticket", request.text(ID, generatedId)),
+                ResourceIds.checkId("ticket", request.text(ID, generatedId)),
                 title,
                 description,
                 request.choice(SEVERITY, "medium", Ticket.SEVERITIES),
@@ -228,7 +229,7 @@ public final class LogTicketCommands {
     }
 
     private Optional<RoomEvent<byte[]>> find(ExtensionRequest request) {
-        Optional<String> id = Optional.of(LogProjectStore.checkId("ticket", request.text(ID)));
+        Optional<String> id = Optional.of(ResourceIds.checkId("ticket", request.text(ID)));
         return table(request).scan().filter(event -> event.key().equals(id)).findFirst();
     }
 

@@ -9,6 +9,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.text.Sha256;
 import io.synap.extension.text.SnakeCaseJson;
@@ -153,7 +154,7 @@ public final class LogLineIngestCommands {
      */
     private LogIngestBatch openBatch(
             ExtensionRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
-        String source = LogProjectStore.checkId("source", request.text(SOURCE, protocol));
+        String source = ResourceIds.checkId("source", request.text(SOURCE, protocol));
         LogIngester ingester = new LogIngester(store, project, source, protocol);
         boolean mayWait = waiters.tryAcquire();
         try {

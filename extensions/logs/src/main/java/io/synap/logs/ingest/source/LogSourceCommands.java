@@ -9,6 +9,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.IngestProblem;
@@ -69,7 +70,7 @@ public final class LogSourceCommands {
     private ExtensionReply create(ExtensionRequest request) {
         var _ = store.metadata().project(request.project());
         String name = request.text(NAME, "");
-        String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
+        String id = ResourceIds.isId(name) ? name : UUID.randomUUID().toString();
         LogSourceDefinition source = LogSourceDefinitionParser.parse(request, id, store.nowMillis());
         supervisor.create(source);
         return toReply(source);

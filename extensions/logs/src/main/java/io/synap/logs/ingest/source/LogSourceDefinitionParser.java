@@ -16,11 +16,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.ingest.LogIngester;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.command.Field;
 import java.nio.charset.Charset;
@@ -64,7 +64,7 @@ final class LogSourceDefinitionParser {
         if (type.accepts("port") && !request.has(PORT)) {
             throw ExtensionRequest.invalid("port is missing");
         }
-        String checkedId = LogProjectStore.checkId("source", request.text(ID, defaultId));
+        String checkedId = ResourceIds.checkId("source", request.text(ID, defaultId));
         return new LogSourceDefinition(
                 request.project(),
                 checkedId,

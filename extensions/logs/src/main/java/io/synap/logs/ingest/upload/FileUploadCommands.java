@@ -14,6 +14,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.FileUploadDescriptors;
@@ -449,7 +450,7 @@ public final class FileUploadCommands {
     }
 
     private UploadedFileMetadata requireFile(ExtensionRequest request, boolean includeDeleted) {
-        String id = LogProjectStore.checkId("file", request.text(ID));
+        String id = ResourceIds.checkId("file", request.text(ID));
         return metadata.find(UploadedFileMetadata.KIND, request.project(), id)
                 .filter(file -> includeDeleted || file.deletedMillis() == 0)
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + id + "'"));

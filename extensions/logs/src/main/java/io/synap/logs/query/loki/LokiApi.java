@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LokiDescriptors;
 import io.synap.logs.mining.pattern.StoredPatternReader;
@@ -107,7 +108,7 @@ public final class LokiApi {
         String project = project(request.projectOrTenantHeader());
         request.caller().require(Permission.READ, project);
         // Throws if the project does not exist.
-        var _ = store.rooms(LogProjectStore.checkId("project", project));
+        var _ = store.rooms(ResourceIds.checkId("project", project));
         LokiParameters parameters = LokiParameters.of(request, store.clock().instant());
         try (LokiResponseBuffer response = new LokiResponseBuffer(request.heap())) {
             IndexedLogQlSource source = new IndexedLogQlSource(

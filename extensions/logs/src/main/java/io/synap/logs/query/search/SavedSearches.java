@@ -13,6 +13,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.query.records.LogRecordQuery;
@@ -74,7 +75,7 @@ public final class SavedSearches {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("saved search", request.text(ID));
+        String id = ResourceIds.checkId("saved search", request.text(ID));
         ObjectNode query = checkedQuery(request);
         return metadata.exclusively(() -> {
             String project = store.projectId(request);
@@ -131,7 +132,7 @@ public final class SavedSearches {
     }
 
     private SavedSearch find(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("saved search", request.text(ID));
+        String id = ResourceIds.checkId("saved search", request.text(ID));
         return metadata.find(KIND, store.projectId(request), id)
                 .orElseThrow(() ->
                         new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));

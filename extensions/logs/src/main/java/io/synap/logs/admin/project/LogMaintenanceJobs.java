@@ -1,10 +1,13 @@
-package io.synap.jobs;
+package io.synap.logs.admin.project;
+
+import static io.synap.extension.job.BuiltInJobType.DELETED_DAYS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
-import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.job.BuiltInJobs;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectDefinition;
@@ -19,60 +22,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Implements the built-in jobs. Thread-safe. */
-final class MaintenanceJobs {
-    private static final String DAYS = "days";
-    private static final String DELETED_DAYS = "deleted_days";
-    private static final int DEFAULT_RETENTION_DAYS = 30;
-    private static final int DAYS_MAX = 36_500;
+/** The work of log analysis in the built-in jobs. Thread-safe. */
+public final class LogMaintenanceJobs {
     private static final Duration BACKLOG_AGE_MAX = Duration.ofMinutes(5);
 
     private final LogProjectStore store;
-    private final JobStore jobStore;
-    private final JobService.Dependencies dependencies;
+    private final LogProjectCommands projectCommands;
 
-    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Dependencies dependencies) {
+    public LogMaintenanceJobs(LogProjectStore store, LogProjectCommands projectCommands) {
         this.store = store;
-        this.jobStore = jobStore;
-        this.dependencies = dependencies;
+        this.projectCommands = projectCommands;
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if the job of a built-in type cannot use this payload */
-    static void validatePayload(JobType type, JsonNode payload) {
-        if (!type.handler().equals(JobType.BUILT_IN) || (payload.isObject() && payload.isEmpty())) {
-            return;
-        }
-        if (BuiltInJobType.valueOf(type.id()) != BuiltInJobType.CLEANUP_LOGS) {
-            throw ExtensionRequest.invalid(type.id() + " takes no payload");
-        }
-        if (!payload.isObject()
-                || !payload.propertyStream().allMatch(field -> isValidDaysField(field.getKey(), field.getValue()))) {
-            throw ExtensionRequest.invalid(
-                    "the payload of CLEANUP_LOGS has only days and deleted_days, integers from 1 to " + DAYS_MAX);
-        }
+    public void register(BuiltInJobs jobs) {
+        jobs.add(BuiltInJobType.CLEANUP_LOGS, this::cleanUp);
+        jobs.add(BuiltInJobType.HEALTH_CHECK, _ -> checkHealth());
+        jobs.addDataCheck(
+                () -> !store.metadata().list(ProjectMetadataStore.PROJECTS).isEmpty());
     }
 
-    private static boolean isValidDaysField(String name, JsonNode days) {
-        return (name.equals(DAYS) || name.equals(DELETED_DAYS))
-                && days.isIntegralNumber()
-                && days.canConvertToInt()
-                && days.intValue() >= 1
-                && days.intValue() <= DAYS_MAX;
-    }
-
-    /** Executes a built-in job and returns its result. */
-    Object run(BuiltInJobType job, JsonNode payload) throws IOException {
-        return switch (job) {
-            case PROCESS_RAW_METRICS -> dependencies.rollups().rollUp();
-            case CLEANUP_LOGS -> cleanUp(payload);
-            case HEALTH_CHECK -> checkHealth();
-        };
-    }
-
-    /** Purges expired soft-deleted projects and files, and old finished job runs. Returns the counts. */
+    /** Purges expired soft-deleted projects and files. Returns the counts. */
     private Object cleanUp(JsonNode payload) {
-        long historyMillis = Duration.ofDays(payload.path(DAYS).asInt(DEFAULT_RETENTION_DAYS))
-                .toMillis();
         // Soft-deleted items stay restorable indefinitely, unless an administrator sets deleted_days.
         long gracePeriodMillis = payload.has(DELETED_DAYS)
                 ? Duration.ofDays(payload.path(DELETED_DAYS).asInt()).toMillis()
@@ -85,7 +55,7 @@ final class MaintenanceJobs {
                 // The condition is evaluated under the removal lock, because the project can be restored until then.
                 Predicate<LogProjectDefinition> isDue =
                         current -> isPurgeable(current, current.deletedMillis(), gracePeriodMillis, now);
-                projects += dependencies.removeProject().test(project.id(), isDue) ? 1 : 0;
+                projects += projectCommands.hardDeleteIf(project.id(), isDue) ? 1 : 0;
                 continue;
             }
             for (UploadedFileMetadata file : store.metadata().list(UploadedFileMetadata.KIND, project.id())) {
@@ -102,14 +72,7 @@ final class MaintenanceJobs {
                 }
             }
         }
-        int runs = jobStore.callLocked(contents -> {
-            List<JobRun> old = contents.allRuns().stream()
-                    .filter(run -> !run.isOpen() && run.state().endedMs() < now - historyMillis)
-                    .toList();
-            contents.removeRuns(old);
-            return old.size();
-        });
-        return Map.of("projects", projects, "files", files, "runs", runs);
+        return Map.of("projects", projects, "files", files);
     }
 
     /**
