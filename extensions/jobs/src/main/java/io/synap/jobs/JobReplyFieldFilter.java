@@ -2,6 +2,7 @@ package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Permission;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ final class JobReplyFieldFilter {
 
     /** Removes all but the listed fields if the caller may not read the job type's queue. */
     static ObjectNode restrictToCaller(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
-        return request.caller().hasQueuePermission(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
+        return request.caller().hasQueuePermission(Permission.READ, JobStorageNames.queueOf(type)) ? json : json.retain(fields);
     }
 
     /** Removes nulls and empty texts. */

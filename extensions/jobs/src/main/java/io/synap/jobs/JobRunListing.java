@@ -1,5 +1,10 @@
 package io.synap.jobs;
 
+import static io.synap.extension.command.JobRunFields.CORRELATION_ID;
+import static io.synap.extension.command.JobRunFields.ID;
+import static io.synap.extension.command.JobRunFields.STATUS;
+import static io.synap.extension.command.JobRunFields.TYPE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
@@ -16,6 +21,16 @@ import java.util.stream.Stream;
 
 /** Searches the runs of all types that a caller may read. Thread-safe. */
 final class JobRunListing {
+    /** The runs that one list request scans, in equal parts for each type. Their ids are held on the heap. */
+    private static final int SCANNED_RUNS_MAX = 50_000;
+
+    /** The runs that are scanned for one type, in addition to its history. */
+    private static final int OPEN_RUNS_MAX = 2000;
+
+    /** A page can be empty, so the number of runs alone does not bound a scan. */
+    private static final int PAGES_MAX = 20;
+
+    private static final int PAGE_RUNS_MAX = 1000;
     private static final List<String> STATUSES =
             List.of("waiting", "running", "failed", "completed", "dead", "cancelled", "unknown");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
@@ -30,13 +45,18 @@ final class JobRunListing {
             .text("last_error", run -> run.text("last_error"))
             .text("correlation_id", run -> run.text("correlation_id"))
             .text("causation_id", run -> run.text("causation_id"))
+            .text("ordering_key", run -> run.text("ordering_key"))
+            .text("fairness_key", run -> run.text("fairness_key"))
+            .text("waiting_reason", run -> run.text("waiting_reason"))
             .searching("id", "type", "last_error")
             .orderedBy("created_ms", /* descending= */ true);
 
     private final SynapClient client;
     private final JobTypeRegistry types;
+    private final int historyMax;
 
-    JobRunListing(SynapClient client, JobTypeRegistry types) {
+    JobRunListing(SynapClient client, JobTypeRegistry types, int historyMax) {
+        this.historyMax = historyMax;
         this.client = client;
         this.types = types;
     }
@@ -48,16 +68,68 @@ final class JobRunListing {
     List<JobRunScan> correlated(Collection<String> correlationIds, ExtensionRequest.Caller caller) {
         return readableTypes(caller)
                 .flatMap(type -> correlationIds.stream()
-                        .map(id -> new JobRunScan(client, type, Arguments.none().text("correlation_id", id))))
+                        .map(id -> Arguments.none().text("correlation_id", id))
+                        .map(filter -> new JobRunScan(client, type, filter, PAGE_RUNS_MAX)))
                 .toList();
     }
 
     ExtensionReply list(ExtensionRequest request) {
+        if (request.json(ID).isTextual()) {
+            Stream<JobRun> run = JobRun.find(client, Arguments.none().text("id", request.text(ID))).stream()
+                    .filter(found -> request.caller().hasQueuePermission(Permission.READ, found.text("queue")));
+            return FIELDS.query(request, run, JobRun::json);
+        }
+        List<JobType> selected = readableTypes(request.caller())
+                .filter(type -> !request.json(TYPE).isTextual() || type.id().equals(request.text(TYPE)))
+                .toList();
+        int runsMax = Math.min(historyMax + OPEN_RUNS_MAX, SCANNED_RUNS_MAX / Math.max(1, selected.size()));
         AtomicBoolean isTruncated = new AtomicBoolean();
-        Stream<JobRun> runs = readableTypes(request.caller()).mapMulti((type, onRun) -> {
-            JobRunScan scan = new JobRunScan(client, type, Arguments.none());
-            isTruncated.set(scan.readNextPage(onRun));
+        Stream<JobRun> runs = selected.stream().mapMulti((type, onRun) -> {
+            if (!scanType(type, filtersOf(request), runsMax, onRun)) {
+                isTruncated.set(true);
+            }
         });
-        return FIELDS.query(request, runs, JobRun::json);
+        ExtensionReply.Value reply = FIELDS.query(request, runs, JobRun::json);
+        if (isTruncated.get()) {
+            ((ObjectNode) reply.json()).put("truncated", true);
+        }
+        return reply;
+    }
+
+    /** Returns the filters of a request that {@code jobs.scan_runs} applies itself. */
+    private static Arguments filtersOf(ExtensionRequest request) {
+        Arguments filters = Arguments.none();
+        if (STATUSES.contains(request.json(STATUS).asText())) {
+            filters.text("status", request.text(STATUS));
+        }
+        if (request.json(CORRELATION_ID).isTextual()) {
+            filters.text("correlation_id", request.text(CORRELATION_ID));
+        }
+        return filters;
+    }
+
+    /** Returns whether all matching runs of the type were read. */
+    private boolean scanType(JobType type, Arguments filters, int runsMax, Consumer<JobRun> onRun) {
+        if (scan(type, filters, runsMax, onRun)) {
+            return true;
+        }
+        if (filters.get("status").isNull()) {
+            // A scan reaches the unfinished jobs last, so many dead ones would hide them.
+            for (String status : JobRun.UNFINISHED) {
+                var _ = scan(type, filters.copy().text("status", status), runsMax / JobRun.UNFINISHED.size(), onRun);
+            }
+        }
+        return false;
+    }
+
+    private boolean scan(JobType type, Arguments filters, int runsMax, Consumer<JobRun> onRun) {
+        JobRunScan scan = new JobRunScan(client, type, filters, Math.min(runsMax, PAGE_RUNS_MAX));
+        List<JobRun> runs = new ArrayList<>();
+        boolean hasMore = true;
+        for (int page = 0; hasMore && page < PAGES_MAX && runs.size() < runsMax; page++) {
+            hasMore = scan.readNextPage(runs::add);
+        }
+        runs.forEach(onRun);
+        return !hasMore;
     }
 }

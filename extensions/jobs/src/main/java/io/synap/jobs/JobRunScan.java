@@ -11,16 +11,14 @@ import java.util.function.Consumer;
 
 /** Reads the runs of one type in pages. Confined to one thread. */
 public final class JobRunScan {
-    static final int PAGE_RUNS = 1000;
-
     private final SynapClient client;
     private final Arguments selection;
     private Optional<String> cursor = Optional.empty();
 
     /** @param filters further arguments of {@code jobs.scan_runs} */
-    JobRunScan(SynapClient client, JobType type, Arguments filters) {
+    JobRunScan(SynapClient client, JobType type, Arguments filters, int pageRuns) {
         this.client = client;
-        selection = filters.copy().text("type", type.id()).integer("limit", PAGE_RUNS);
+        selection = filters.copy().text("type", type.id()).integer("limit", pageRuns);
     }
 
     /** Returns whether more pages remain. */

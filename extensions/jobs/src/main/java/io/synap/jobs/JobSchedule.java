@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.wire.Arguments;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.text.SnakeCaseJson;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -142,7 +142,7 @@ record JobSchedule(
     }
 
     String runId(long tick) {
-        return (JobType.hasHashTag(type) ? type + ":" : "") + id + "@" + Instant.ofEpochMilli(tick);
+        return JobStorageNames.idOfTick(type, id, tick);
     }
 
     /** The ids of the jobs that can overlap with the next tick. */

@@ -1,10 +1,10 @@
 package io.synap.jobs;
 
-import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
+import static io.synap.extension.command.JobRunFields.CAUSATION_ID;
+import static io.synap.extension.command.JobRunFields.CORRELATION_ID;
+import static io.synap.extension.command.JobRunFields.ID;
+import static io.synap.extension.command.JobRunFields.PAYLOAD;
+import static io.synap.extension.command.JobRunFields.SCHEDULE;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
 import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
@@ -30,6 +30,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ResourceIds;
 import io.synap.extension.job.BuiltInJobType;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
@@ -121,7 +122,7 @@ final class JobScheduleCommands {
                 .find(contents, id)
                 .filter(found -> !types.isDisabled(found.type()))
                 .filter(found -> Stream.of(Permission.READ, permission)
-                        .anyMatch(each -> request.caller().hasQueuePermission(each, JobType.queue(found.type()))))
+                        .anyMatch(each -> request.caller().hasQueuePermission(each, JobStorageNames.queueOf(found.type()))))
                 .orElseThrow(
                         () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
         types.get(schedule.type()).requirePermission(request.caller(), permission);
@@ -248,11 +249,21 @@ final class JobScheduleCommands {
         JobSchedule schedule = jobStore.callLocked(contents -> findAuthorized(contents, request, ID, Permission.WRITE));
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String header = TextTruncation.line(request.header("x-correlation-id"));
-        Arguments cause = Arguments.none()
-                .text(
-                        CORRELATION_ID.name(),
-                        request.singleLineText(CORRELATION_ID, header.isEmpty() ? recipient.requestId() : header))
-                .text(CAUSATION_ID.name(), request.singleLineText(CAUSATION_ID, recipient.requestId()));
+        Arguments cause = Arguments.none().flag("request_room", recipient.hasRequestRoom());
+        Map.of(
+                        "correlation_id",
+                        request.singleLineText(CORRELATION_ID, header.isEmpty() ? recipient.requestId() : header),
+                        "causation_id",
+                        request.singleLineText(CAUSATION_ID, recipient.requestId()),
+                        "request_id",
+                        recipient.requestId(),
+                        "user_id",
+                        recipient.userId())
+                .forEach((name, value) -> {
+                    if (!value.isEmpty()) {
+                        cause.text(name, value);
+                    }
+                });
         return ExtensionReply.of(scheduler.runNow(schedule, cause).json());
     }
 
@@ -261,7 +272,7 @@ final class JobScheduleCommands {
                 request,
                 jobStore.callLocked(scheduler::all).stream()
                         .filter(each ->
-                                request.caller().hasQueuePermission(Permission.READ, JobType.queue(each.type()))),
+                                request.caller().hasQueuePermission(Permission.READ, JobStorageNames.queueOf(each.type()))),
                 this::toJson);
     }
 

@@ -7,8 +7,7 @@ import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.job.BuiltInJobs;
-import io.synap.extension.storage.StorageCalls;
-import io.synap.protocol.error.ErrorCode;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.error.SynapException;
 import java.time.Clock;
 import java.time.Duration;
@@ -17,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -180,7 +178,7 @@ final class JobScheduler {
 
     /** Starts the jobs and stores the schedule's position. Returns false if the schedule was changed meanwhile. */
     private boolean publish(JobSchedule before, JobSchedule advanced, List<Arguments> jobs) {
-        boolean isTagged = JobType.hasHashTag(before.type());
+        boolean isTagged = JobStorageNames.hasHashTag(before.type());
         if (isTagged && store.callLocked(contents -> isCurrent(contents, before))) {
             jobs.forEach(job -> Caller.await(client.command("jobs.run", job)));
         }
@@ -210,13 +208,9 @@ final class JobScheduler {
         List<String> dead = new ArrayList<>();
         List<String> unfinished = new ArrayList<>();
         for (String id : schedule.knownJobIds()) {
-            String status = StorageCalls.find(
-                            ErrorCode.JOB_NOT_FOUND,
-                            () -> Caller.await(client.command(
-                                    "jobs.get_run", Arguments.none().text("id", id))))
-                    .map(run -> run.get("status").text())
-                    .orElse("");
-            if (Set.of("waiting", "running", "failed").contains(status)) {
+            Arguments lookup = Arguments.none().text("type", schedule.type()).text("id", id);
+            String status = JobRun.find(client, lookup).map(JobRun::status).orElse("");
+            if (JobRun.UNFINISHED.contains(status)) {
                 unfinished.add(id);
             } else if (status.equals("dead")) {
                 dead.add(id);

@@ -12,7 +12,7 @@ import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.job.BuiltInJobs;
-import io.synap.jobs.descriptor.JobRunDescriptors;
+import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Clock;
 import java.time.Duration;
@@ -40,8 +40,8 @@ public final class JobService implements ExtensionService {
     private final PollingLoopGroup<Integer> schedulerLoops;
     private final PollingLoopGroup<Integer> repairLoops = new PollingLoopGroup<>("queue repair", this::repairQueues);
 
-    /** Guarded by this. */
-    private boolean started;
+    /** Written under this object's lock. */
+    private volatile boolean started;
 
     /** Registers the command handlers without starting background work. */
     public JobService(ExtensionContext context, ExtensionHandler.Registry handlers) {
@@ -58,12 +58,12 @@ public final class JobService implements ExtensionService {
         types = new JobTypeRegistry(store, builtInJobs);
         queues = new JobQueues(client, store, settings, featureLevel, this::onTypeChanged);
         dispatcher = new JobDispatcher(client, queues, new JobExecutor(client, types, builtInJobs, webhooks), settings);
-        runs = new JobRunListing(client, types);
+        runs = new JobRunListing(client, types, settings.historyMax());
         JobScheduler scheduler = new JobScheduler(client, clock, settings, store, types, queues, builtInJobs);
         schedulerLoops = new PollingLoopGroup<>("scheduler", scheduler::publishDue);
         builtInJobs.add(BuiltInJobType.CLEANUP_LOGS, this::setHistoryRetention);
-        handlers.add(JobRunDescriptors.LIST_RUNS, runs::list);
-        new JobTypeCommands(clock, store, types, queues, webhooks).register(handlers);
+        handlers.add(JobTypeDescriptors.LIST_RUNS, runs::list);
+        new JobTypeCommands(clock, store, types, queues, webhooks, () -> started).register(handlers);
         new JobScheduleCommands(clock, store, types, scheduler, type -> schedulerLoops.wake(JobType.shard(type)))
                 .register(handlers);
     }

@@ -27,7 +27,7 @@ record JobType(
         long createdMs)
         implements JobStore.Item {
     static final String BUILT_IN = "builtin";
-    static final String WEBHOOK = JobStorageNames.WEBHOOK;
+    static final String WEBHOOK = "webhook";
     static final String WORKER = "worker";
 
     static JobType of(String id, String handler, String description, String secret, long createdMs) {
@@ -48,25 +48,13 @@ record JobType(
         return of(type.name(), BUILT_IN, type.description(), "", 0);
     }
 
-    static String checkId(String id) {
-        return io.synap.extension.command.ResourceIds.checkId("job type", id);
-    }
-
-    static boolean hasHashTag(String type) {
-        return type.startsWith("{");
-    }
-
-    static String queue(String type) {
-        return JobStorageNames.PREFIX + type;
-    }
-
     /** The shard of the type's queue. */
     static int shard(String type) {
-        return HashSlots.shardOf(queue(type).getBytes(UTF_8));
+        return HashSlots.shardOf(JobStorageNames.queueOf(type).getBytes(UTF_8));
     }
 
     String queue() {
-        return queue(id);
+        return JobStorageNames.queueOf(id);
     }
 
     boolean runsInServer() {

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import static io.synap.extension.command.JobRunFields.TYPE;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
@@ -12,7 +13,6 @@ import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_MAX;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.RATE_PERIOD_MS;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.UPSERT;
 import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
@@ -25,6 +25,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.protocol.command.Field;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
@@ -66,8 +68,16 @@ final class JobTypeCommands {
     private final JobTypeRegistry types;
     private final JobQueues queues;
     private final WebhookClient webhooks;
+    private final BooleanSupplier isWritable;
 
-    JobTypeCommands(Clock clock, JobStore jobStore, JobTypeRegistry types, JobQueues queues, WebhookClient webhooks) {
+    JobTypeCommands(
+            Clock clock,
+            JobStore jobStore,
+            JobTypeRegistry types,
+            JobQueues queues,
+            WebhookClient webhooks,
+            BooleanSupplier isWritable) {
+        this.isWritable = isWritable;
         this.clock = clock;
         this.jobStore = jobStore;
         this.types = types;
@@ -78,26 +88,24 @@ final class JobTypeCommands {
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(JobTypeDescriptors.CREATE_TYPE, locked(this::create));
         handlers.add(JobTypeDescriptors.LIST, this::list);
-        handlers.add(
-                JobTypeDescriptors.GET_TYPE,
-                request -> ExtensionReply.of(toJson(types.getAuthorized(request, Permission.READ))));
+        handlers.add(JobTypeDescriptors.GET_TYPE, this::get);
         handlers.add(JobTypeDescriptors.UPDATE_TYPE, locked(this::update));
         handlers.add(JobTypeDescriptors.DELETE_TYPE, locked(this::delete));
     }
 
     private ExtensionHandler locked(Function<ExtensionRequest, ExtensionReply> handler) {
-        return request -> queues.callLocked(JobType.checkId(request.text(TYPE)), () -> handler.apply(request));
+        return request -> queues.callLocked(JobStorageNames.checkType(request.text(TYPE)), () -> handler.apply(request));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         String id = request.text(TYPE);
-        request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
+        request.caller().requireQueue(Permission.CONFIGURE, JobStorageNames.queueOf(id));
         String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
         if (handler.equals(JobType.WEBHOOK)) {
             // READ is required, as for a URL change: the type may replace a deleted type whose publishers are still
             // sending payloads.
-            request.caller().requireQueue(Permission.READ, JobType.queue(id));
-            if (JobType.hasHashTag(id)) {
+            request.caller().requireQueue(Permission.READ, JobStorageNames.queueOf(id));
+            if (JobStorageNames.hasHashTag(id)) {
                 throw ExtensionRequest.invalid("only a type with the handler worker can have a hash tag in its name");
             }
         }
@@ -187,6 +195,15 @@ final class JobTypeCommands {
                         .filter(request::has)
                         .anyMatch(field -> request.integer(field, 0) != number(stats.get("settings"), field.name())))
                 .orElse(true);
+    }
+
+    /** Also repairs the queue of a tagged type, because another shard group asks with this command when it is missing. */
+    private ExtensionReply get(ExtensionRequest request) {
+        JobType type = types.getAuthorized(request, Permission.READ);
+        if (JobStorageNames.hasHashTag(type.id()) && isWritable.getAsBoolean()) {
+            var _ = queues.callLocked(type.id(), () -> queues.repair(types.get(type.id())));
+        }
+        return ExtensionReply.of(toJson(type));
     }
 
     private ExtensionReply list(ExtensionRequest request) {

@@ -1,10 +1,11 @@
 package io.synap.jobs;
 
-import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.extension.command.JobRunFields.TYPE;
 
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.job.BuiltInJobs;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -64,8 +65,8 @@ final class JobTypeRegistry {
      * whether the type exists.
      */
     JobType getAuthorized(ExtensionRequest request, Permission permission) {
-        String id = JobType.checkId(request.text(TYPE));
-        request.caller().requireQueue(permission, JobType.queue(id));
+        String id = JobStorageNames.checkType(request.text(TYPE));
+        request.caller().requireQueue(permission, JobStorageNames.queueOf(id));
         JobType type = get(id);
         type.requirePermission(request.caller(), permission);
         return type;

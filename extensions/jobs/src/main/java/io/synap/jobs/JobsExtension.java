@@ -12,7 +12,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ExtensionStorageFlag;
-import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.protocol.command.CommandGroup;
@@ -31,7 +30,7 @@ public final class JobsExtension implements Extension {
 
     @Override
     public List<CommandSpec> commands() {
-        return CommandGroup.commandsOf(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL);
+        return CommandGroup.commandsOf(JobTypeDescriptors.ALL, JobScheduleDescriptors.ALL);
     }
 
     @Override

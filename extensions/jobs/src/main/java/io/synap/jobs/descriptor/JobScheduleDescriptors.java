@@ -13,6 +13,7 @@ import static io.synap.protocol.command.JsonType.anyOf;
 
 import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.extension.command.JobRunFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
@@ -55,35 +56,35 @@ public final class JobScheduleDescriptors {
 
     private static final FieldSchema JOB_SCHEDULE_TYPE = type(
             "JobSchedule",
-            JobRunDescriptors.ID,
-            JobTypeDescriptors.TYPE,
+            JobRunFields.ID,
+            JobRunFields.TYPE,
             CRON,
             TIME_ZONE,
-            JobRunDescriptors.PAYLOAD,
+            JobRunFields.PAYLOAD,
             JITTER_MS,
             MISSED,
             MISSED_MAX,
             LATE_MS_MAX,
             JobTypeDescriptors.PAUSED,
-            JobTypeDescriptors.CREATED_MS,
-            optional(OVERLAP, NEXT_MS, LAST_TICK_MS, LAST_MISSED_MS, LAST_SKIPPED_MS, JobRunDescriptors.LAST_ERROR));
+            JobRunFields.CREATED_MS,
+            optional(OVERLAP, NEXT_MS, LAST_TICK_MS, LAST_MISSED_MS, LAST_SKIPPED_MS, JobRunFields.LAST_ERROR));
     private static final FieldSchema JOB_TICK_TYPE = type(
             "JobTick",
-            JobRunDescriptors.TICK_MS,
+            JobRunFields.TICK_MS,
             string("local", "The tick as text, in the schedule's time zone."),
             integer("due_ms", "The firing time plus jitter, at which the job becomes due."));
     private static final FieldSchema SCHEDULE_SETTINGS =
-            optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX, OVERLAP);
+            optional(TIME_ZONE, JobRunFields.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX, OVERLAP);
     private static final FieldSchema CHANGED_SCHEDULE =
-            JOB_SCHEDULE_TYPE.requiringOnly(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
+            JOB_SCHEDULE_TYPE.requiringOnly(JobRunFields.ID, JobRunFields.TYPE, JobTypeDescriptors.PAUSED);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
     public static final CommandSpec CREATE_SCHEDULE = ALL.configure(
                     "jobs.create_schedule", "Creates a schedule for a type of job.")
             .takes(
-                    JobRunDescriptors.ID,
-                    JobTypeDescriptors.TYPE,
+                    JobRunFields.ID,
+                    JobRunFields.TYPE,
                     CRON,
                     SCHEDULE_SETTINGS,
                     optional(JobTypeDescriptors.PAUSED, JobTypeDescriptors.UPSERT))
@@ -92,46 +93,46 @@ public final class JobScheduleDescriptors {
     public static final CommandSpec LIST_SCHEDULES = ALL.read("jobs.list_schedules", "Lists the schedules of jobs.")
             .takes(
                     filters(
-                            JobRunDescriptors.ID,
-                            JobTypeDescriptors.TYPE,
+                            JobRunFields.ID,
+                            JobRunFields.TYPE,
                             TIME_ZONE,
                             JobTypeDescriptors.PAUSED,
                             NEXT_MS,
-                            JobTypeDescriptors.CREATED_MS),
+                            JobRunFields.CREATED_MS),
                     ExtensionCommandFields.LIST_OPTIONS)
             .returns(JobTypeDescriptors.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
             .route(CommandRoute.get("/api/v1/jobs/schedules"));
     public static final CommandSpec GET_SCHEDULE = ALL.read("jobs.get_schedule", "Shows a schedule.")
-            .takes(JobRunDescriptors.ID)
+            .takes(JobRunFields.ID)
             .returns(JOB_SCHEDULE_TYPE)
             .route(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec UPDATE_SCHEDULE = ALL.configure(
                     "jobs.update_schedule", "Updates the given settings of a schedule.")
-            .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
+            .takes(JobRunFields.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
             .returns(CHANGED_SCHEDULE)
             .route(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
-            .takes(JobRunDescriptors.ID)
-            .returns(JobRunDescriptors.ID, ExtensionCommandFields.WAS_DELETED)
+            .takes(JobRunFields.ID)
+            .returns(JobRunFields.ID, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
-            .takes(JobRunDescriptors.ID)
+            .takes(JobRunFields.ID)
             .returns(CHANGED_SCHEDULE)
             .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
                     "jobs.resume_schedule", "Resumes a schedule with its next tick.")
-            .takes(JobRunDescriptors.ID)
+            .takes(JobRunFields.ID)
             .returns(CHANGED_SCHEDULE)
             .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
     public static final CommandSpec RUN_SCHEDULE = ALL.write(
                     "jobs.run_schedule", "Publishes the job of a schedule now, in addition to its ticks.")
-            .takes(JobRunDescriptors.ID, optional(JobRunDescriptors.CORRELATION_ID, JobRunDescriptors.CAUSATION_ID))
-            .returns(JobRunDescriptors.RUN_STATE)
+            .takes(JobRunFields.ID, optional(JobRunFields.CORRELATION_ID, JobRunFields.CAUSATION_ID))
+            .returns(JobRunFields.RUN_STATE)
             .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/run").withStatus(202));
     public static final CommandSpec GET_TIMES = ALL.read(
                     "jobs.get_times", "Calculates the next ticks of a cron expression or a schedule.")
-            .takes(optional(JobRunDescriptors.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
+            .takes(optional(JobRunFields.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
             .returns(array("times", JOB_TICK_TYPE, "The ticks."))
             .route(CommandRoute.get("/api/v1/jobs/times"));
 

@@ -1,6 +1,9 @@
 package io.synap.jobs.descriptor;
 
 import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.extension.command.JobRunFields.CREATED_MS;
+import static io.synap.extension.command.JobRunFields.QUEUE;
+import static io.synap.extension.command.JobRunFields.TYPE;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -11,6 +14,7 @@ import static io.synap.protocol.command.FieldSchema.type;
 
 import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.extension.command.JobRunFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
@@ -19,14 +23,10 @@ import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
 import java.time.Duration;
 
-/** The commands and fields of job types. Immutable. */
+/** The commands and fields of job types, and the list of their runs. Immutable. */
 public final class JobTypeDescriptors {
-    public static final Field TYPE = string(
-            "type",
-            "The name of the job type. That of a worker type may begin with a hash tag.");
     public static final Field HANDLER = string("handler", "What executes its jobs: worker, webhook or builtin.");
     public static final Field DESCRIPTION = string("description", "The description of the job type.");
-    static final Field QUEUE = string("queue", "The queue of the type.");
     public static final Field URL = string("url", "The address of the webhook; it is shown without its path.");
     public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.")
             .range(1, 100);
@@ -53,7 +53,6 @@ public final class JobTypeDescriptors {
             .range(0, Integer.MAX_VALUE);
     public static final Field RATE_PERIOD_MS = integer("rate_period_ms", "The period of rate_max; 1000 by default.")
             .range(1, Duration.ofDays(36_600));
-    static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =
             string("secret", "Signs the webhook. It is shown only when the server generated it.");
@@ -93,6 +92,13 @@ public final class JobTypeDescriptors {
             RATE_MAX,
             RATE_PERIOD_MS,
             DEDUP_WINDOW_MS);
+    private static final FieldSchema RUN_FILTERS = JobRunFields.RUN_STATE.except(
+            QUEUE,
+            JobRunFields.MESSAGE_ID,
+            JobRunFields.PROGRESS,
+            JobRunFields.NOTE,
+            JobRunFields.PRIORITY,
+            JobRunFields.RUN_AT_MS);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
@@ -120,6 +126,13 @@ public final class JobTypeDescriptors {
             .takes(TYPE)
             .returns(TYPE, ExtensionCommandFields.WAS_DELETED)
             .route(CommandRoute.delete("/api/v1/jobs/{type}"));
+    public static final CommandSpec LIST_RUNS = ALL.read(
+                    "jobs.list_runs", "Lists the jobs of all types, the newest first.")
+            .takes(filters(RUN_FILTERS), ExtensionCommandFields.LIST_OPTIONS)
+            .returns(
+                    pageOf(JobRunFields.JOB_RUN_TYPE, "The runs."),
+                    optional(flag("truncated", "Present if only the newest jobs of a type were searched.")))
+            .route(CommandRoute.get("/api/v1/jobs/runs"));
 
     private JobTypeDescriptors() {}
 

@@ -1,35 +1,67 @@
 package io.synap.server.extension.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionFeatureLevel;
+import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.extension.job.BuiltInJobs;
+import io.synap.extension.storage.JobStorageNames;
+import io.synap.jobs.JobService;
+import io.synap.jobs.JobSettings;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /** A type of job with its queue. JSON is written with single quotes. */
 public final class JobQueueFixture {
-    public final String type = LogServerFixture.newId();
-    public final String name = "{logs}:jobs:" + type;
+    public final String type;
+    public final String name;
     public final BlockingQueues<String> queues;
     final JsonNode created;
 
     private final LogServerFixture server;
 
     public JobQueueFixture(LogServerFixture server, String settings) {
+        this(server, LogServerFixture.newId(), settings);
+    }
+
+    public JobQueueFixture(LogServerFixture server, String type, String settings) {
         this.server = server;
+        this.type = type;
+        name = JobStorageNames.queueOf(type);
         queues = server.client().queues().blocking();
         created = post("", "{'type':'" + type + "'," + settings + "}").ok();
     }
 
+    /** Creates a second job service on the server's data, which is not started. */
+    static JobService newService(LogServerFixture server, Clock clock, HttpAndMailTransport transport) {
+        List<Object> components = List.of(
+                server.component(SynapClient.class),
+                server.component(JobSettings.class),
+                server.component(ExtensionFeatureLevel.class),
+                new BuiltInJobs(),
+                clock,
+                transport);
+        return new JobService(new ExtensionContext(components), (_, _) -> {});
+    }
+
+    /** Escapes the braces of a hash tag. */
+    static String url(String below) {
+        return "/api/v1/jobs" + below.replace("{", "%7B").replace("}", "%7D");
+    }
+
     public LogServerFixture.Answer post(String below, String json) {
-        return server.post("/api/v1/jobs" + below, json.replace('\'', '"'));
+        return server.post(url(below), json.replace('\'', '"'));
     }
 
     JsonNode get(String below) {
-        return server.get("/api/v1/jobs" + below).ok();
+        return server.get(url(below)).ok();
     }
 
     /** Returns the id of the job. */

@@ -13,9 +13,7 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.ReceiveOptions;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.jobs.JobCounters;
 import io.synap.jobs.JobService;
-import io.synap.jobs.JobSettings;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.MockHttpServer;
@@ -23,6 +21,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -270,14 +269,7 @@ class JobsTest {
                     return CompletableFuture.completedFuture(true);
                 });
         JobService service = SERVER.extensions().getOrStartRuntime().get(JobService.class);
-        JobService own = new JobService(
-                SERVER.store(),
-                SERVER.component(JobSettings.class),
-                SERVER.component(JobCounters.class),
-                outboundTransport,
-                (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false),
-                (_, _) -> {});
+        JobService own = JobQueueFixture.newService(SERVER, Clock.systemUTC(), outboundTransport);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
         try {

@@ -8,11 +8,7 @@ import io.synap.client.queue.PurgeScope;
 import io.synap.client.queue.QueueSettings;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.JobStorageNames;
-import io.synap.jobs.JobCounters;
 import io.synap.jobs.JobService;
-import io.synap.jobs.JobSettings;
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
@@ -200,22 +196,7 @@ class SchedulesTest {
             }
             return CLOCK.instant();
         };
-        LogProjectStore store = SERVER.store();
-        JobService deposed = new JobService(
-                new LogProjectStore(
-                        store.client(),
-                        store.metadata(),
-                        store.settings(),
-                        store.storageBudget(),
-                        store.history(),
-                        new LogAnalysisCounters(),
-                        holding.withZone(ZoneOffset.UTC)),
-                SERVER.component(JobSettings.class),
-                new JobCounters(),
-                NOWHERE,
-                (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false),
-                (_, _) -> {});
+        JobService deposed = JobQueueFixture.newService(SERVER, holding.withZone(ZoneOffset.UTC), NOWHERE);
         deposed.start();
         try {
             Eventually.until(() -> phase.get() == 1);
