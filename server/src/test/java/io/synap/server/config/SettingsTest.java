@@ -78,7 +78,7 @@ class SettingsTest {
                                 Optional.empty(),
                                 defaultWindows()),
                         new ReplayConfig(List.of(), List.of(), 10_000, 8, "secrets", 64 << 10, 100, 72, 32 << 20),
-                        new JobsConfig(List.of(), 5000, 1000, false)));
+                        new JobsConfig(true, List.of(), 0, 1000, false)));
     }
 
     private static ClusterConfig defaultCluster() {
@@ -479,6 +479,7 @@ class SettingsTest {
     }
 
     private static void putJobs(Map<String, String> others) {
+        others.put("jobs.enabled", "false");
         others.put("jobs.webhook_hosts", "[hooks.example.com]");
         others.put("jobs.waiting_max", "10");
         others.put("jobs.history_max", "20");
