@@ -20,7 +20,7 @@ final class DisabledExtensionsTest {
 
     /** The classes that routes, permissions and metrics need even while the extensions are disabled. */
     private static final Pattern DECLARATION =
-            Pattern.compile("descriptor\\..*|.*(Extension|Counters|BuiltInJobType|IngestProblem)");
+            Pattern.compile("descriptor\\..*|.*(Extension|Counters|IngestProblem)");
 
     @Test
     @Tag("ci")
@@ -35,6 +35,7 @@ final class DisabledExtensionsTest {
         command.addAll(List.of("io.synap.server.SynapMain", "server", "--http-port", "0", "--resp-port", "0"));
         command.addAll(List.of("--data", folder.resolve("data").toString()));
         command.addAll(List.of("--set", "replication.port=0", "--set", "logs.enabled=false"));
+        command.addAll(List.of("--set", "jobs.enabled=false"));
         Process server = new ProcessBuilder(command).redirectErrorStream(true).start();
         try (BufferedReader output = server.inputReader(StandardCharsets.UTF_8)) {
             assertThat(output.lines().anyMatch(line -> line.startsWith("ready ")))

@@ -3,8 +3,6 @@ package io.synap.server.extension;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.client.queue.PurgeScope;
-import io.synap.client.wire.Arguments;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ReplicationRole;
@@ -85,7 +83,7 @@ public class LogsBudgetTest {
                 assertThat(recordBytes(server, project)).isBetween(MB / 2L, project.equals("capped") ? MB : 4L * MB);
             }
 
-            assertThat(server.store().counters().storedBytes.getAsLong()).isBetween(4L * MB, 11L * MB / 2);
+            assertThat(server.store().counters().storedBytes.getAsLong()).isBetween(6L * MB, 15L * MB / 2);
             assertThat(recordBytes(server, quiet)).isEqualTo(kept);
         }
     }
@@ -116,85 +114,24 @@ public class LogsBudgetTest {
                     .startsWith("429")
                     .contains("logs.stored_bytes_max");
             String quiet = PROJECTS + server.newProject() + "/logs";
-            assertThatThrownBy(() -> IntStream.range(0, 2000).forEach(_ -> server.newProject()))
+            assertThatThrownBy(() -> IntStream.range(0, 4000).forEach(_ -> server.newProject()))
                     .hasMessageContaining("logs.stored_bytes_max");
             server.post(quiet, lines(10)).ok();
         }
     }
 
     @Test
-    void publishingDirectlyToAJobQueueCannotBypassTheJobStorageLimit() {
+    void jobsAndTheirSchedulesDoNotCountTowardsTheStorageBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
-            for (String type : List.of("busy", "quiet")) {
-                server.post(JOBS, "{\"type\":\"" + type + "\",\"handler\":\"worker\"}")
-                        .ok();
-            }
-            var queues = server.client().queues().blocking();
+            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
+            IntStream.range(0, 50).forEach(_ -> jobs.run(LARGE_JOB));
+            assertThat(server.store().counters().storedBytes.getAsLong()).isLessThan(LARGE_JOB.length());
 
-            assertThat(firstRefusal(Stream.generate(() -> server.post(JOBS + "/busy/run", LARGE_JOB))))
-                    .contains("QUEUE_FULL", "logs.stored_bytes_max");
-            assertThatThrownBy(() -> IntStream.range(0, 2).forEach(_ -> queues.publish("{logs}:jobs:busy", LARGE_JOB)))
+            assertThatThrownBy(() -> IntStream.range(0, 4000).forEach(_ -> server.newProject()))
                     .hasMessageContaining("logs.stored_bytes_max");
-            assertThat(server.get(JOBS + "/runs").text()).doesNotContain("cancelled");
-            server.post(JOBS + "/quiet/run", LARGE_JOB).ok();
-            var _ = queues.purge("{logs}:jobs:busy", PurgeScope.ALL);
-            String rest = "\",\"type\":\"busy\",\"cron\":\"@daily\",\"paused\":true,\"payload\":\"" + "x".repeat(8000)
-                    + "\"}";
-            assertThat(firstRefusal(Stream.generate(
-                            () -> server.post(JOBS + "/schedules", "{\"id\":\"" + LogServerFixture.newId() + rest))))
-                    .contains("logs.stored_bytes_max");
-            server.post(JOBS + "/busy/run", LARGE_JOB).ok();
-        }
-    }
-
-    @Test
-    void waitingStartsAreLimitedByTheSizeOfTheirPayloads() {
-        try (LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb")) {
-            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
-            String run = "/" + jobs.type + "/run";
-            Arguments start = Arguments.none().text("type", jobs.type).integer("wait_ms", 60_000);
-            start.text("payload", "x".repeat(250_000));
-            for (int i = 0; i < 5; i++) {
-                var _ = server.client().command("jobs.run", start);
-            }
-            Eventually.until(() -> jobs.queues.length(jobs.name) == 5);
-
-            assertThat(jobs.post(run, "{'payload':1,'wait_ms':1}").code()).isEqualTo("TOO_MANY_REQUESTS");
-            jobs.post(run, "{'payload':1}").ok();
-            jobs.queues.purge(jobs.name, PurgeScope.ALL);
-            Eventually.until(() -> jobs.post(run, "{'payload':1,'wait_ms':1}").status() == 202);
-        }
-    }
-
-    @Test
-    void builtInJobsRunWhenTheJobStorageBudgetIsFull() {
-        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
-            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
-            jobs.run(LARGE_JOB);
-            jobs.queues.publish(jobs.name, LARGE_JOB.repeat(10));
-
-            for (int run = 0; run < 3; run++) {
-                jobs.await(jobs.post("/CLEANUP_LOGS/run", "").ok().path("id").asText(), "completed");
-            }
-        }
-    }
-
-    @Test
-    void jobResultsStayWithinStorageBudgetEvenIfJobsArePublishedDirectlyToTheQueue() {
-        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
-            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
-            for (int job = 1; job <= 300; job++) {
-                jobs.queues.publish(jobs.name, "plain");
-                var delivery = jobs.receive();
-                String report = "{'receipt':'" + delivery.receipt() + "','result':'" + "x".repeat(4000) + "'}";
-                var run = jobs.post("/" + jobs.type + "/progress", report).ok();
-                jobs.queues.ack(delivery);
-                if (job % 50 == 0) {
-                    jobs.await(run.path("id").asText(), "completed");
-                }
-            }
-
-            assertThat(server.store().counters().storedBytes.getAsLong()).isLessThan(MB / 4 * 3);
+            jobs.post("/schedules", "{'id':'s','type':'" + jobs.type + "','cron':'@daily'}")
+                    .ok();
+            jobs.await(jobs.post("/CLEANUP_LOGS/run", "").ok().path("id").asText(), "completed");
         }
     }
 

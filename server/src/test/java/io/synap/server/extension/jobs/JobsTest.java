@@ -190,7 +190,7 @@ class JobsTest {
     }
 
     @Test
-    void fullJobQueueRejectsNewJobsAndPurgingItMarksItsJobsCancelled() {
+    void fullJobQueueRejectsNewJobsAndPurgedJobsAreGone() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = Stream.of("a", "b", "a", "c", "d")
                 .map(key -> jobs.run("{'key':'" + key + "'}"))
@@ -200,9 +200,10 @@ class JobsTest {
         assertThat(jobs.post("/" + jobs.type + "/run", "{}").code()).isEqualTo("QUEUE_FULL");
 
         jobs.queues.purge(jobs.name, PurgeScope.ALL);
-        jobs.await(ids.getLast(), "cancelled");
-        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("id"))
-                .containsExactlyInAnyOrderElementsOf(ids.subList(1, 4));
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + ids.getLast()).code()).isEqualTo("JOB_NOT_FOUND");
+        assertThat(jobs.run("{'key':'d'}")).isEqualTo(ids.getLast());
+        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("status"))
+                .containsExactly("waiting");
         SERVER.delete("/api/v1/jobs/" + jobs.type).ok();
         assertThat(jobs.get("/runs?type=" + jobs.type).path("data")).isEmpty();
         assertThat(jobs.queues.list().toString()).doesNotContain(jobs.name + ",", jobs.name + "]");
@@ -246,7 +247,7 @@ class JobsTest {
                         .publish(jobs.name, payload, PublishOptions.none().header("job_id", id))
                         .messageId();
                 assertThat(jobs.await(jobs.type + ":message:" + copy, "dead").toString())
-                        .contains("no job of the history", "\"attempts\":1");
+                        .contains("published directly", "\"attempts\":1");
             }
             assertThat(calls).hasSize(2);
         }

@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
 import io.synap.client.queue.PurgeScope;
 import io.synap.client.queue.QueueSettings;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.jobs.JobService;
@@ -97,24 +100,90 @@ class SchedulesTest {
     }
 
     @Test
-    void scheduledJobIsMarkedCancelledIfItExceedsTheByteLimitOfItsQueue() {
+    void tickWhoseJobIsTooLargeForItsQueueWaitsAndShowsTheError() {
         create("'cron':'* * * * * *'");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
-        pass(Duration.ofSeconds(1));
-        assertThat(jobs.await(ticks(1).getFirst(), "cancelled").toString()).contains("the queue has refused");
+        jump(Duration.ofSeconds(1));
+        Eventually.until(() -> jobs.get(schedule).has("last_error"));
+        assertThat(jobs.get(schedule).has("last_tick_ms")).isFalse();
+
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(0));
+        pass(Duration.ZERO);
+        assertThat(jobs.ids()).isEqualTo(ticks(1));
+        Eventually.until(() -> !jobs.get(schedule).has("last_error"));
     }
 
     @Test
-    void ticksThatFitIntoTheQueueArePublishedAndTheLaterOnesAreCancelled() {
+    void ticksThatFitIntoTheQueueArePublishedAndTheLaterOnesWait() {
         create("'cron':'* * * * * *','missed':'all','payload':'" + "x".repeat(2000) + "'");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(6000));
-        pass(Duration.ofSeconds(4));
-
+        jump(Duration.ofSeconds(4));
+        Eventually.until(() -> jobs.get(schedule).has("last_error"));
         assertThat(jobs.ids()).isEqualTo(ticks(1, 2));
-        ticks(1, 2).forEach(id -> jobs.await(id, "waiting"));
-        ticks(3, 4)
-                .forEach(
-                        id -> assertThat(jobs.await(id, "cancelled").toString()).contains("the queue has refused"));
+
+        jobs.queues.purge(jobs.name, PurgeScope.ALL);
+        pass(Duration.ZERO);
+        assertThat(jobs.ids()).isEqualTo(ticks(3, 4));
+    }
+
+    @Test
+    void intervalScheduleTicksAtTheMultiplesOfItsInterval() {
+        create("'cron':'@every 1m30s','missed':'all','time_zone':'europe/berlin'");
+        long first = 90 - start.getEpochSecond() % 90;
+        pass(Duration.ofSeconds(180));
+
+        assertThat(jobs.ids()).isEqualTo(ticks(first, first + 90));
+        assertThat(jobs.get(schedule).path("time_zone").asText()).isEqualTo("Europe/Berlin");
+    }
+
+    @Test
+    void jobOfRunScheduleCausesASkipAndReportsToItsCaller() {
+        create("'cron':'* * * * * *','overlap':'skip'");
+        JsonNode run = SERVER.post("/api/v1/jobs" + schedule + "/run", "", "x-request-id", jobs.type)
+                .ok();
+        assertThat(run.path("schedule").asText()).isEqualTo(jobs.type);
+        assertThat(run.path("correlation_id").asText()).isEqualTo(jobs.type);
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).containsExactly(run.path("id").asText());
+
+        jobs.queues.ack(jobs.receive());
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).isEqualTo(ticks(2));
+        Eventually.untilAskingRarely(() -> SERVER.get("/api/v1/streams/request_" + jobs.type + "/events")
+                .text()
+                .contains("job.completed"));
+    }
+
+    @Test
+    void redrivenJobOfAnEarlierTickCausesASkip() {
+        create("'cron':'* * * * * *','overlap':'skip'");
+        pass(Duration.ofSeconds(1));
+        jobs.queues.reject(jobs.receive(), "no route");
+        pass(Duration.ofSeconds(1));
+        jobs.queues.ack(jobs.receive());
+
+        jobs.queues.deadLetters().redrive(jobs.name, List.of(1L));
+        pass(Duration.ofSeconds(1));
+
+        assertThat(jobs.ids()).isEqualTo(ticks(1));
+    }
+
+    @Test
+    void tickOfATaggedTypeThatWasPublishedBeforeACrashIsNotPublishedAgain() {
+        JobQueueFixture tagged = new JobQueueFixture(SERVER, "{shop}" + jobs.type, "'handler':'worker'");
+        jobs.post("/schedules", "{'id':'" + jobs.type + "','type':'" + tagged.type + "','cron':'* * * * * *'}")
+                .ok();
+        // The former leader has published the first tick, but has not stored the position.
+        Arguments tick = Arguments.none()
+                .text("type", tagged.type)
+                .text("schedule", jobs.type)
+                .integer("tick_ms", start.plusSeconds(1).toEpochMilli());
+        Caller.await(SERVER.component(SynapClient.class).command("jobs.run", tick));
+        tagged.queues.ack(tagged.receive());
+
+        pass(Duration.ofSeconds(2));
+
+        assertThat(tagged.ids()).containsExactly(tagged.type + ":" + ticks(2).getFirst());
     }
 
     @Test
@@ -281,7 +350,6 @@ class SchedulesTest {
         assertThat(cleanUp("{}").toString()).contains("\"projects\":0", "\"files\":0");
         assertThat(cleanUp(told).toString()).contains("\"projects\":1", "\"files\":1");
 
-        assertThat(jobs.get("/runs?type=CLEANUP_LOGS").path("data")).hasSize(2);
         assertThat(SERVER.get("/api/v1/projects?deleted=true").ok().findValuesAsText("id"))
                 .containsExactly("gone-ever", "gone-year");
         assertThat(SERVER.get("/api/v1/projects/live-week/files?deleted=true")

@@ -8,7 +8,6 @@ import io.synap.jobs.JobService;
 import io.synap.logs.mining.worker.LogMiningWorker;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
-import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
 import io.synap.server.extension.jobs.JobQueueFixture;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class FullMemoryTest {
     @Test
-    void builtInJobWaitsForMemoryWithoutUsingUpAttempts() {
+    void builtInJobIsCompletedAboveTheMemoryLimit() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             JobService service = server.extensions().getOrStartRuntime().get(JobService.class);
             service.stop();
@@ -33,17 +32,6 @@ class FullMemoryTest {
             exceedReserve(server);
 
             service.start();
-            Eventually.untilAskingRarely(() -> server.client()
-                            .queues()
-                            .blocking()
-                            .stats("{logs}:jobs:HEALTH_CHECK")
-                            .counts()
-                            .delivered()
-                    > 0);
-            long refusals = refusals();
-            Eventually.untilAskingRarely(() -> refusals() > refusals);
-            setMemoryMax(server, "64mb");
-
             Eventually.untilAskingRarely(
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
             JsonNode run = server.get("/api/v1/jobs/runs/" + id).ok();
@@ -290,9 +278,5 @@ class FullMemoryTest {
     private static void setMemoryMax(LogServerFixture server, String size) {
         server.send("PUT", "/api/v1/config/memory.max", "{\"value\":\"" + size + "\"}")
                 .ok();
-    }
-
-    private static long refusals() {
-        return LimitHitCounter.MEMORY.count() + LimitHitCounter.MESSAGES_MEMORY.count();
     }
 }
