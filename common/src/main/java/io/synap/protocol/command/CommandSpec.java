@@ -44,6 +44,7 @@ public final class CommandSpec {
     private Set<RedisCommandFlag> flags = EnumSet.noneOf(RedisCommandFlag.class);
     private List<ResourceArgument> resourceArguments = List.of();
     private FieldSchema argumentSchema = FieldSchema.NONE;
+    private FieldSchema serverArgumentSchema = FieldSchema.NONE;
     private FieldSchema resultSchema = FieldSchema.NONE;
     private FieldSchema pathVariables = FieldSchema.NONE;
     private List<CommandRoute> routes = List.of();
@@ -90,6 +91,7 @@ public final class CommandSpec {
         copy.keys = keys;
         copy.resourceArguments = resourceArguments;
         copy.argumentSchema = argumentSchema;
+        copy.serverArgumentSchema = serverArgumentSchema;
         copy.resultSchema = resultSchema;
         copy.pathVariables = pathVariables;
         copy.routes = routes;
@@ -161,6 +163,11 @@ public final class CommandSpec {
     public CommandSpec takes(FieldSchemaPart... fields) {
         return edit(spec -> spec.argumentSchema =
                 argumentSchema.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : argumentSchema.and(fields));
+    }
+
+    /** Declares arguments that only the server's own client may send. They are no part of the public API. */
+    public CommandSpec takesFromServer(FieldSchemaPart... fields) {
+        return edit(spec -> spec.serverArgumentSchema = FieldSchema.optional(fields));
     }
 
     /** Declares the fields of the result. */
@@ -390,6 +397,11 @@ public final class CommandSpec {
     /** Returns the fields of the JSON payload other than {@link #resourceArguments}. */
     public FieldSchema argumentSchema() {
         return argumentSchema;
+    }
+
+    /** See {@link #takesFromServer}. */
+    public FieldSchema serverArgumentSchema() {
+        return serverArgumentSchema;
     }
 
     /** Returns the fields of the JSON result; empty if the result is not an object. */

@@ -43,6 +43,8 @@ import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.job.JobRunService;
+import io.synap.server.data.job.JobTypeHost;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
@@ -152,6 +154,12 @@ final class HttpWiring implements ServerAdmin {
             CompletionEventPublisher completions,
             ExtensionHost extensionHost,
             PerformanceMonitor performance) {
+        JobRunService jobs = new JobRunService(
+                storage.node(),
+                config.jobs().enabled(),
+                new JobTypeHost(extensionHost::repairJobQueue, extensionHost::onJobCancelled),
+                completions::onCompleted);
+        telemetry.add(jobs.metrics());
         return new HandlerDependencies(
                 storage.node(),
                 control,
@@ -176,7 +184,8 @@ final class HttpWiring implements ServerAdmin {
                 audit,
                 extensionHost,
                 completions::onCompleted,
-                new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
+                new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()),
+                jobs);
     }
 
     HttpApiServer.Setup createServerSetup(

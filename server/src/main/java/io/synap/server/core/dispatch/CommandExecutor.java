@@ -114,7 +114,7 @@ public final class CommandExecutor {
             return;
         }
         if (!call.hasCheckedArguments()) {
-            var _ = call.payload().allowOnly(command.payloadSchema());
+            var _ = call.payload().allowOnly(command.payloadSchema(call.identity()));
         }
         command.handler().handle(call);
     }
@@ -162,14 +162,15 @@ public final class CommandExecutor {
 
     /**
      * Returns the result of the work for which the current handler was {@linkplain #prepareSuspension suspended}; null on the
-     * handler's first run.
+     * handler's first run, and if the result has another type, as that of another step of a transaction has.
      *
      * @throws SynapException if the work failed with a SynapException
      */
     public <T> @Nullable T suspendedWorkResult(Class<T> type) {
         CompletableFuture<?> work = currentReply().suspendedWork;
         try {
-            return work == null ? null : type.cast(work.join());
+            Object result = work == null ? null : work.join();
+            return type.isInstance(result) ? type.cast(result) : null;
         } catch (CompletionException e) {
             throw e.getCause() instanceof SynapException cause ? cause : e;
         }

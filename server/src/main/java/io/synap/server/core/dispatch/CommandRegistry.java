@@ -8,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.security.ClientIdentity;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ public final class CommandRegistry {
         private final CommandMetricsRecorder.Counter counter;
         /** Computed lazily, because most commands never get a request. */
         private @Nullable FieldSchema payloadSchema;
+
+        private @Nullable FieldSchema serverPayloadSchema;
 
         private Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {
             this.spec = spec;
@@ -53,6 +56,17 @@ public final class CommandRegistry {
                 payloadSchema = CommandEnvelope.payloadSchema(spec);
             }
             return payloadSchema;
+        }
+
+        /** Like {@link #payloadSchema()}, with the further fields that the server's own client may send. */
+        public FieldSchema payloadSchema(ClientIdentity client) {
+            if (spec.serverArgumentSchema().fields().isEmpty() || !client.equals(ClientIdentity.SERVER)) {
+                return payloadSchema();
+            }
+            if (serverPayloadSchema == null) {
+                serverPayloadSchema = payloadSchema().and(spec.serverArgumentSchema());
+            }
+            return serverPayloadSchema;
         }
     }
 

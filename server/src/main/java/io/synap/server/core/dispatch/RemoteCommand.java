@@ -49,6 +49,21 @@ public record RemoteCommand(
                 Optional.empty());
     }
 
+    /** Creates a command that belongs to no request of a client. */
+    static RemoteCommand ofServer(String name, Arguments arguments) {
+        return new RemoteCommand(
+                name,
+                "",
+                encode(arguments),
+                /* isBinary= */ true,
+                "",
+                0,
+                DurabilityRequirement.DEFAULT,
+                RequestAttempt.UNKNOWN,
+                /* isFailoverRetry= */ false,
+                Optional.empty());
+    }
+
     private static Bytes encode(Arguments arguments) {
         return Bytes.of(Arrays.copyOf(arguments.array(), arguments.size()));
     }

@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Frames;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.SynapException;
@@ -31,6 +32,12 @@ public final class RemoteCommandClient {
         call.await(
                 start(topology.owner(shard), call.effects(), _ -> execute(shard, command)),
                 result -> write(call.out(), decode(result)));
+    }
+
+    /** Executes a read as the server's own client, in the group that serves a shard. The result is encoded. */
+    public CompletableFuture<byte[]> read(int shard, String name, Arguments arguments) {
+        RemoteCommand command = RemoteCommand.ofServer(name, arguments);
+        return start(topology.owner(shard), RequestEffects.NONE, _ -> execute(shard, command));
     }
 
     /** Starts a job in the pool of a group. If that pool is full, the future fails. */

@@ -69,20 +69,23 @@ final class JobEndListener implements QueueListener {
         data.put("id", run.id());
         data.put("type", run.type());
         data.put("status", run.status().text());
-        data.put("attempts", run.attempts());
+        data.put("attempts", run.attempt().number());
         data.put(JobMessageEncoder.CORRELATION_HEADER, run.start().correlationId());
-        String error = run.status() == JobStatus.COMPLETED ? null : run.lastError();
+        String error = run.status() == JobStatus.COMPLETED ? null : run.attempt().lastError();
         if (error != null) {
             data.put("error", error);
         }
         completions.onCompleted(
-                run.recipient(), new CompletionEventPublisher.Subject(SUBJECT_TYPE, SUBJECT_TYPE, run.id()), data, error);
+                run.start().origin().recipient(),
+                new CompletionEventPublisher.Subject(SUBJECT_TYPE, SUBJECT_TYPE, run.id()),
+                data,
+                error);
     }
 
     @Override
     public void leaseCancelled(int shard, Queue queue, long messageId) {
         if (JobHandler.of(queue) == JobHandler.WEBHOOK) {
-            types.onJobCancelled(nameOf(queue), messageId);
+            types.webhookAbort().accept(nameOf(queue), messageId);
         }
     }
 
@@ -90,7 +93,7 @@ final class JobEndListener implements QueueListener {
     public void emptied(int shard, Queue queue) {
         String type = typeOf(queue);
         if (type != null) {
-            waiters.ofTypes(type::equals).forEach(JobWait::onQueueEmptied);
+            waiters.ofType(type).forEach(JobWait::onQueueEmptied);
         }
     }
 

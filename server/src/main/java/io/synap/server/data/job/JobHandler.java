@@ -4,7 +4,7 @@ import io.synap.engine.queue.Queue;
 import io.synap.protocol.oplog.QueueSetting;
 
 /** What executes the jobs of a queue, in the order of the values of {@link QueueSetting#JOB_HANDLER}. */
-enum JobHandler {
+public enum JobHandler {
     /** The queue is no job queue, or its type is not migrated or repaired yet. */
     NONE,
     WORKER,

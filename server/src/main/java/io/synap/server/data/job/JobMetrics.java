@@ -1,5 +1,6 @@
 package io.synap.server.data.job;
 
+import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.extension.job.BuiltInJobType;
@@ -71,7 +72,7 @@ final class JobMetrics implements MetricSource {
         Map<String, Long> waiting = new TreeMap<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             try {
-                var locked = access.openShardOrPlaceholder(shard);
+                Shard locked = access.openShardOrPlaceholder(shard);
                 for (String prefix : List.of(JobStorageNames.PREFIX, JobStorageNames.TAGGED_QUEUE_START)) {
                     JobQueues.forEachQueue(locked, prefix, (type, queue) -> addWaiting(waiting, type, queue));
                 }

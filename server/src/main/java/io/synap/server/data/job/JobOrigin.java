@@ -69,11 +69,11 @@ public record JobOrigin(
         return new JobOrigin(createdMillis, recipient, schedule, tickMillis, (flags & HAS_FINAL_ERROR) != 0);
     }
 
-    static void putText(ByteBuffer out, byte[] text) {
+    private static void putText(ByteBuffer out, byte[] text) {
         out.putShort((short) text.length).put(text);
     }
 
-    static String getText(ByteBuffer in) {
+    private static String getText(ByteBuffer in) {
         byte[] text = new byte[Short.toUnsignedInt(in.getShort())];
         in.get(text);
         return new String(text, UTF_8);

@@ -5,36 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 
 /**
- * What a worker has reported in its current attempt. It is stored as the annotation of the job's message. Immutable.
- *
- * <p>The encoding is a byte for the percentage, the note with a length of two bytes, and the result.
- *
- * @param result the JSON text of a result that was reported before the completion; empty if there is none
+ * What a worker has reported in its current attempt. It is stored as the annotation of the job's message: a byte for
+ * the percentage, and then the note. Immutable.
  */
-@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-public record JobProgress(int percent, String note, byte[] result) {
-    public static final JobProgress NONE = new JobProgress(0, "", new byte[0]);
+public record JobProgress(int percent, String note) {
+    public static final JobProgress NONE = new JobProgress(0, "");
 
-    /** Returns an empty array if nothing was reported. */
     public byte[] encode() {
-        if (percent == 0 && note.isEmpty() && result.length == 0) {
-            return result;
-        }
         byte[] text = note.getBytes(UTF_8);
-        ByteBuffer out = ByteBuffer.allocate(1 + Short.BYTES + text.length + result.length);
-        JobOrigin.putText(out.put((byte) percent), text);
-        return out.put(result).array();
+        return ByteBuffer.allocate(1 + text.length).put((byte) percent).put(text).array();
     }
 
+    /** Returns {@link #NONE} for an empty array. */
     public static JobProgress decode(byte[] encoded) {
-        if (encoded.length == 0) {
-            return NONE;
-        }
-        ByteBuffer in = ByteBuffer.wrap(encoded);
-        int percent = in.get();
-        String note = JobOrigin.getText(in);
-        byte[] result = new byte[in.remaining()];
-        in.get(result);
-        return new JobProgress(percent, note, result);
+        return encoded.length == 0
+                ? NONE
+                : new JobProgress(encoded[0], new String(encoded, 1, encoded.length - 1, UTF_8));
     }
 }

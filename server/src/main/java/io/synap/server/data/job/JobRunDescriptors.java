@@ -16,7 +16,9 @@ import static io.synap.extension.command.JobRunFields.REPLACED;
 import static io.synap.extension.command.JobRunFields.RESULT;
 import static io.synap.extension.command.JobRunFields.RUN_AT_MS;
 import static io.synap.extension.command.JobRunFields.RUN_STATE;
+import static io.synap.extension.command.JobRunFields.SCHEDULE;
 import static io.synap.extension.command.JobRunFields.STATUS;
+import static io.synap.extension.command.JobRunFields.TICK_MS;
 import static io.synap.extension.command.JobRunFields.TYPE;
 import static io.synap.extension.command.JobRunFields.WAIT_MS;
 import static io.synap.protocol.command.Field.array;
@@ -45,6 +47,7 @@ public final class JobRunDescriptors {
     static final Field DELAY_MS_MAX = integer(
                     "delay_ms_max", "The longest total delay since the first of the replaced jobs. It needs replace.")
             .range(1, Duration.ofDays(365));
+    static final Field REQUEST_ROOM = flag("request_room", "Whether the room of request_id gets the completion event.");
     static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
     static final Field COMPLETE =
             flag("complete", "Also acknowledge the message and end the run. A repeat with the same receipt succeeds.");
@@ -61,6 +64,7 @@ public final class JobRunDescriptors {
                     TYPE,
                     optional(PAYLOAD, KEY, DELAY_MS, RUN_AT_MS, PRIORITY, ORDERING_KEY, FAIRNESS_KEY),
                     optional(REPLACE, DELAY_MS_MAX, CORRELATION_ID, CAUSATION_ID, WAIT_MS))
+            .takesFromServer(SCHEDULE, TICK_MS, REQUEST_ROOM)
             .returns(JOB_RUN_TYPE, optional(RESULT, REPLACED))
             .flagged(RedisCommandFlag.DENYOOM)
             .withRetrySafety(RetrySafety.IN_SESSION)
@@ -75,6 +79,7 @@ public final class JobRunDescriptors {
             .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
     static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result, and can wait for its end.")
             .takes(ID, optional(WAIT_MS, WITH_PAYLOAD))
+            .takesFromServer(TYPE)
             .returns(RUN_STATE, optional(RESULT, PAYLOAD))
             .with(CommandTrait.WAITS_ON_REQUEST)
             .route(CommandRoute.get("/api/v1/jobs/runs/{id}"));

@@ -10,12 +10,12 @@ import io.synap.engine.queue.QueueMessageState;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.QueueOutcomeStatus;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.queue.QueueWaitingReason;
-import java.lang.ref.Reference;
+import java.lang.foreign.Arena;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class JobRunReader {
     private static final byte[] CORRELATION_HEADER = JobMessageEncoder.CORRELATION_HEADER.getBytes(UTF_8);
     private static final byte[] CAUSATION_HEADER = JobMessageEncoder.CAUSATION_HEADER.getBytes(UTF_8);
+    private static final byte[] NO_BYTES = {};
+    private static final int COPY_CHUNK_BYTES = 16 << 10;
 
     /** The start of the error of a handler in the server's process. */
     private static final Pattern EXCEPTION_CLASS = Pattern.compile("^[\\w.]+Exception: ");
@@ -36,56 +38,55 @@ final class JobRunReader {
     static JobRun read(String type, Queue queue, long block) {
         JobStatus status = status(block);
         JobRun.Start start = start(queue, block);
-        return new JobRun(
-                id(type, block),
-                type,
-                QueueMessageBlock.id(block),
-                start,
-                status,
+        JobRun.Attempt attempt = new JobRun.Attempt(
                 QueueMessageBlock.deliveriesTotal(block),
                 QueueMessageExtensionSection.deliveredMillis(block),
                 QueueMessageBlock.endedMillis(block),
                 status == JobStatus.CANCELLED && !start.origin().hasFinalError()
                         ? JobRun.CANCELLED_ERROR
                         : lastError(queue, block),
-                report(block),
-                JobRun.Waiting.NONE);
+                progress(block));
+        return new JobRun(
+                id(type, block),
+                type,
+                QueueMessageBlock.id(block),
+                start,
+                status,
+                attempt,
+                JobRun.Waiting.NONE,
+                Bytes.EMPTY);
     }
 
     /** Like {@link #read}, and also tells why a job waits. */
     static JobRun readWithReason(ShardAccessor access, String type, Queue queue, long block) {
         JobRun run = read(type, queue, block);
-        if (run.status() != JobStatus.WAITING && run.status() != JobStatus.FAILED) {
-            return run;
-        }
-        long dueMillis = QueueMessageBlock.dueMillis(block, access.now());
-        return run.withWaiting(new JobRun.Waiting(REASON, dueMillis));
+        QueueWaitingReason reason = QueueWaitingReason.of(queue, block, access);
+        return reason == null
+                ? run
+                : run.withWaiting(new JobRun.Waiting(reason.text(), QueueMessageBlock.dueMillis(block, access.now())));
     }
 
-    /** Adds the result to the run of a completed job. */
+    /** Adds the result if the block is an outcome. */
     static JobRun withResult(JobRun run, long block) {
-        int length = QueueMessageBlock.isOutcome(block) ? QueueMessageBlock.payloadLength(block) : 0;
-        return length == 0
-                ? run
-                : run.withReport(
-                        new JobProgress(run.report().percent(), run.report().note(), payload(block)));
+        return QueueMessageBlock.isOutcome(block) ? run.withResult(Bytes.of(payload(block))) : run;
     }
 
     /** Copies the body of a message, or the result of an outcome. */
     static byte[] payload(long block) {
         int length = QueueMessageBlock.payloadLength(block);
         if (!QueueMessageBlock.isLarge(block)) {
-            return RawMemory.toArray(QueueMessageBlock.payload(block), length);
+            return bytes(QueueMessageBlock.payload(block), length);
         }
-        NativeByteString copy = new NativeByteString();
-        try {
-            QueueMessageBlock.copyPayload(block, 0, length, copy.reserve(length));
-            return copy.toArray();
-        } finally {
-            // Shrinking frees the copy at once.
-            var _ = copy.reserve(0);
-            Reference.reachabilityFence(copy);
+        byte[] payload = new byte[length];
+        try (Arena arena = Arena.ofConfined()) {
+            long chunk = arena.allocate(COPY_CHUNK_BYTES).address();
+            for (int from = 0; from < length; from += COPY_CHUNK_BYTES) {
+                int chunkLength = Math.min(COPY_CHUNK_BYTES, length - from);
+                QueueMessageBlock.copyPayload(block, from, chunkLength, chunk);
+                RawMemory.copy(chunk, payload, from, chunkLength);
+            }
         }
+        return payload;
     }
 
     /** The id is the message key, unless a client has published the message without a key, or with a key of another form. */
@@ -106,7 +107,7 @@ final class JobRunReader {
                 bytes(QueueMessageExtensionSection.origin(block), QueueMessageExtensionSection.originLength(block)));
     }
 
-    private static JobProgress report(long block) {
+    private static JobProgress progress(long block) {
         return JobProgress.decode(bytes(
                 QueueMessageExtensionSection.annotation(block), QueueMessageExtensionSection.annotationLength(block)));
     }
@@ -201,6 +202,6 @@ final class JobRunReader {
     }
 
     private static byte[] bytes(long address, int length) {
-        return length == 0 ? JobProgress.NONE.result() : RawMemory.toArray(address, length);
+        return length == 0 ? NO_BYTES : RawMemory.toArray(address, length);
     }
 }

@@ -23,6 +23,7 @@ import static io.synap.extension.command.JobRunFields.TICK_MS;
 import static io.synap.extension.command.JobRunFields.TYPE;
 import static io.synap.extension.command.JobRunFields.WAITING_REASON;
 
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Field;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
@@ -42,28 +43,29 @@ final class JobRunWriter {
     static void writeNames(ResultEncoder out, JobRun run) {
         putText(out, ID, run.id());
         putText(out, TYPE, run.type());
-        putText(out, QUEUE, run.queue());
+        putText(out, QUEUE, JobStorageNames.queueOf(run.type()));
     }
 
     void write(ResultEncoder out, JobRun run) {
         JobRun.Start start = run.start();
+        JobRun.Attempt attempt = run.attempt();
         JobOrigin origin = start.origin();
         putText(out, ID, run.id());
         putText(out, TYPE, run.type());
         putText(out, STATUS, run.status().text());
         putText(out, SCHEDULE, origin.schedule());
         putTime(out, TICK_MS, origin.tickMillis());
-        putText(out, QUEUE, run.queue());
+        putText(out, QUEUE, JobStorageNames.queueOf(run.type()));
         putText(out, MESSAGE_ID, run.messageId() == 0 ? "" : Long.toString(run.messageId()));
-        out.name(ATTEMPTS.name()).number(run.attempts());
+        out.name(ATTEMPTS.name()).number(attempt.number());
         out.name(CREATED_MS.name())
                 .number(origin.createdMillis() == 0 ? access.toWall(start.publishedMillis()) : origin.createdMillis());
-        putTime(out, STARTED_MS, access.toWall(run.startedMillis()));
-        putTime(out, ENDED_MS, access.toWall(run.endedMillis()));
-        putText(out, LAST_ERROR, run.lastError());
+        putTime(out, STARTED_MS, access.toWall(attempt.startedMillis()));
+        putTime(out, ENDED_MS, access.toWall(attempt.endedMillis()));
+        putText(out, LAST_ERROR, attempt.lastError());
         out.name(PROGRESS.name())
-                .number(run.status() == JobStatus.COMPLETED ? PERCENT_MAX : run.report().percent());
-        putText(out, NOTE, run.report().note());
+                .number(run.status() == JobStatus.COMPLETED ? PERCENT_MAX : attempt.progress().percent());
+        putText(out, NOTE, attempt.progress().note());
         putText(out, CORRELATION_ID, start.correlationId());
         putText(out, CAUSATION_ID, start.causationId());
         if (start.priority() >= 0) {
@@ -76,8 +78,8 @@ final class JobRunWriter {
     }
 
     static void writeResult(ResultEncoder out, JobRun run) {
-        if (run.report().result().length > 0) {
-            out.name(RESULT.name()).verbatim(run.report().result());
+        if (run.result().length() > 0) {
+            out.name(RESULT.name()).verbatim(run.result().toArray());
         }
     }
 

@@ -65,7 +65,7 @@ final class JobWait {
         return shard;
     }
 
-    /** Defers the reply of the call, and starts the timeout. The wait must already be among the waiters. */
+    /** Defers the reply of the call, and starts the timeout. */
     void begin(CommandCall call, long waitMillis, Consumer<JobRun> respond) {
         timer = executor.timers()
                 .schedule(() -> check(/* mustEnd= */ true), call.remainingWaitMillis(waitMillis), TimeUnit.MILLISECONDS);
@@ -162,6 +162,6 @@ final class JobWait {
         return wasQueueEmptied
                 ? awaited.ended(
                         JobStatus.CANCELLED, queue == null ? "its type was deleted" : "it was purged", access.now())
-                : awaited.ended(JobStatus.UNKNOWN, awaited.lastError(), access.now());
+                : awaited.ended(JobStatus.UNKNOWN, "", access.now());
     }
 }

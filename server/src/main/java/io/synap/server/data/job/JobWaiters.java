@@ -8,7 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The requests that wait for the end of a job, and the heap that they retain. Thread-safe; no method blocks.
@@ -29,7 +29,16 @@ final class JobWaiters {
     private static final class TypeWaiters {
         final Map<String, Set<JobWait>> byId = new HashMap<>();
         final Map<String, Long> bytesByTenant = new HashMap<>();
+        final int shard;
         long bytes;
+
+        TypeWaiters(int shard) {
+            this.shard = shard;
+        }
+
+        Stream<JobWait> all() {
+            return byId.values().stream().flatMap(Set::stream);
+        }
     }
 
     private final long bytesMax;
@@ -56,7 +65,7 @@ final class JobWaiters {
     /** The caller holds the lock of the job's shard, so that it cannot miss the end of the job. */
     synchronized void add(JobWait wait) {
         Share share = wait.share();
-        TypeWaiters type = byType.computeIfAbsent(share.type(), _ -> new TypeWaiters());
+        TypeWaiters type = byType.computeIfAbsent(share.type(), _ -> new TypeWaiters(wait.shard()));
         type.byId.computeIfAbsent(wait.id(), _ -> LinkedHashSet.newLinkedHashSet(1)).add(wait);
         type.bytesByTenant.merge(share.tenant(), share.bytes(), Long::sum);
         type.bytes += share.bytes();
@@ -87,11 +96,15 @@ final class JobWaiters {
         return waiters == null ? List.of() : List.copyOf(waiters.byId.getOrDefault(id, Set.of()));
     }
 
-    synchronized List<JobWait> ofTypes(Predicate<String> types) {
-        return byType.entrySet().stream()
-                .filter(type -> types.test(type.getKey()))
-                .flatMap(type -> type.getValue().byId.values().stream())
-                .flatMap(Set::stream)
+    synchronized List<JobWait> ofType(String type) {
+        TypeWaiters waiters = byType.get(type);
+        return waiters == null ? List.of() : waiters.all().toList();
+    }
+
+    synchronized List<JobWait> ofShard(int shard) {
+        return byType.values().stream()
+                .filter(type -> type.shard == shard)
+                .flatMap(TypeWaiters::all)
                 .toList();
     }
 }

@@ -71,7 +71,8 @@ final class TransactionPlanner {
         if (!canBeStep(spec)) {
             throw RedisStepResolver.notAllowedError(spec.name());
         }
-        JsonObjectReader payload = JsonObjectReader.of(step.payload()).allowOnly(command.payloadSchema());
+        JsonObjectReader payload = JsonObjectReader.of(step.payload())
+                .allowOnly(command.payloadSchema(executor.currentReply().identity()));
         RedisStep resolved = redisSteps
                 .resolve(spec, payload)
                 .orElseGet(() -> new RedisStep(spec, names(spec, payload), /* usesUnnamedKeys= */ false));

@@ -15,6 +15,7 @@ import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.completion.RedriveStartListener;
 import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.job.JobRunService;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import io.synap.server.data.queue.QueueLimits;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param accounts users, API keys and roles
  * @param reports receives the results of long-running log analysis operations
  * @param collections the handlers of collections and scripts, and the open transactions
+ * @param jobs the runs of jobs
  */
 public record HandlerDependencies(
         DataNode node,
@@ -63,7 +65,8 @@ public record HandlerDependencies(
         AuditLog audit,
         ExtensionHost logs,
         CompletionEventPublisher.CompletionListener reports,
-        CollectionHandlerRegistry.Shared collections)
+        CollectionHandlerRegistry.Shared collections,
+        JobRunService jobs)
         implements EmbeddedCommandProvider, HttpCommandProvider {
     @Override
     public void register(CommandExecutor executor, CommandMetricsRecorder metrics) {

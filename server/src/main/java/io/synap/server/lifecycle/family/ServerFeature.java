@@ -32,6 +32,7 @@ import io.synap.server.data.collection.sorted.SortedSetDescriptors;
 import io.synap.server.data.dump.RespDumpCommands;
 import io.synap.server.data.feed.ChangeFeedDescriptors;
 import io.synap.server.data.feed.ChangeFeedHandlerRegistry;
+import io.synap.server.data.job.JobRunDescriptors;
 import io.synap.server.data.kv.KeyDescriptors;
 import io.synap.server.data.kv.KvHandlerRegistry;
 import io.synap.server.data.kv.KvService;
@@ -185,6 +186,13 @@ public enum ServerFeature {
         @Override
         void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
             RespQueueFamily.register(loop, services.queues());
+        }
+    },
+    /** The runs of jobs. Their types and schedules are in {@link #EXTENSIONS}. */
+    JOBS(JobRunDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
+            handlerDependencies.jobs().register(loop.executor, handlerDependencies.queues());
         }
     },
     /** Pub/sub channels. Their RESP handlers are created in {@link #STREAMS}, because both features serve SPUBLISH. */

@@ -22,6 +22,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.performance.FakePerformanceProbe;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.security.AuditLog;
@@ -34,6 +35,8 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
+import io.synap.server.data.job.JobRunService;
+import io.synap.server.data.job.JobTypeHost;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
@@ -262,6 +265,7 @@ final class HttpServerFixture implements AutoCloseable {
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));
+        node.featureLevel().confirm(FeatureLevel.MAX);
         feed = new ChangeFeed(
                 node, gated && majority != null ? majority.persistence() : kept, ChangeFeedLimits.DEFAULTS);
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(webSockets.buffersBytesMax());
@@ -345,7 +349,12 @@ final class HttpServerFixture implements AutoCloseable {
                 AuditLog.NONE,
                 logs.host(),
                 (requester, subject, data, error) -> {},
-                new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, accessControl, pubSub)));
+                new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, accessControl, pubSub)),
+                new JobRunService(
+                        node,
+                        /* isEnabled= */ true,
+                        new JobTypeHost(logs.host()::repairJobQueue, logs.host()::onJobCancelled),
+                        (requester, subject, data, error) -> {}));
     }
 
     static StorageEngine newEngine() {

@@ -134,6 +134,7 @@ public final class LogCommandSamples {
         jobs.list {'type':'$P-mail'}
         jobs.run {'type':'$P-mail','key':'k','payload':{'to':'ada'},'correlation_id':'$P'}
         jobs.list_runs {'type':'$P-mail'}
+        jobs.scan_runs {'type':'$P-mail','status':'waiting'}
         jobs.get_run {'id':'$P-mail:k'}
         jobs.cancel {'id':'$P-mail:k'}
         jobs.create_schedule {'id':'$P','type':'$P-mail','cron':'@yearly'}
