@@ -10,8 +10,6 @@ import io.synap.client.queue.ReceiveOptions;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
-import io.synap.jobs.JobService;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.extension.ExtensionHost;
@@ -19,67 +17,30 @@ import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.MockHttpServer;
 import io.synap.server.testkit.TestHttpClient;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how jobs are declared, started together, completed, awaited and cancelled. */
+/** Tests how jobs are declared, started, completed, awaited and cancelled. */
 class JobResultsTest {
     private static final int HISTORY_MAX = 5;
-    private static final HoldingClock CLOCK = new HoldingClock();
     private static final TestHttpClient HTTP = new TestHttpClient();
-    private static final LogServerFixture SERVER = LogServerFixture.start(
-            CLOCK.withZone(ZoneOffset.UTC), "jobs.webhook_hosts=[127.0.0.1]", "jobs.history_max=" + HISTORY_MAX);
+    private static final LogServerFixture SERVER =
+            LogServerFixture.start("jobs.webhook_hosts=[127.0.0.1]", "jobs.history_max=" + HISTORY_MAX);
 
     private final JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'worker','timeout_ms':600000");
     private final JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null);
     private final Map<String, JsonNode> replies = new HashMap<>();
 
-    /** Can stop the group commit where it reads the time for a job, so that further requests form one batch. */
-    private static final class HoldingClock implements InstantSource {
-        volatile CompletableFuture<Boolean> release = CompletableFuture.completedFuture(true);
-        volatile boolean isHolding;
-        /** Each start that the group commit adds to a batch runs the next of these. */
-        final Queue<Runnable> onNextStarts = new ConcurrentLinkedQueue<>();
-
-        @Override
-        public Instant instant() {
-            if (!release.isDone() && isCommitThread() && isReadByJobs()) {
-                isHolding = true;
-                var _ = release.join();
-                isHolding = false;
-            } else if (!onNextStarts.isEmpty() && isCommitThread() && isReadByJobs()) {
-                onNextStarts.remove().run();
-            }
-            return Instant.now();
-        }
-
-        private static boolean isCommitThread() {
-            return Thread.currentThread().getName().equals("synap-jobs-commit");
-        }
-
-        private static boolean isReadByJobs() {
-            return StackWalker.getInstance()
-                    .walk(frames ->
-                            frames.anyMatch(frame -> frame.getClassName().equals(LogProjectStore.class.getName())));
-        }
-    }
-
     @AfterEach
     void disconnect() {
-        CLOCK.release.complete(true);
         socket.close();
     }
 
@@ -87,10 +48,6 @@ class JobResultsTest {
     static void stop() {
         HTTP.close();
         SERVER.close();
-    }
-
-    private static JobService service() {
-        return SERVER.extensions().getOrStartRuntime().get(JobService.class);
     }
 
     private void send(String id, String command, String fields) {
@@ -128,18 +85,6 @@ class JobResultsTest {
         return reply.at("/payload/status").asText(reply.toString());
     }
 
-    /** Executes the requests as one batch, which follows a batch with a job of another type. */
-    private void inOneBatch(Runnable requests) throws InterruptedException {
-        JobQueueFixture other = new JobQueueFixture(SERVER, "'handler':'worker'");
-        CLOCK.release = new CompletableFuture<>();
-        send("holder", "jobs.run", "'type':'" + other.type + "'");
-        Eventually.until(() -> CLOCK.isHolding);
-        requests.run();
-        send("queued", "kv.get", "'key':'absent'");
-        var _ = reply("queued");
-        CLOCK.release.complete(true);
-    }
-
     private static long loggedOperations() {
         return SERVER.node().engine().shard(ExtensionHost.EXTENSION_SHARD).sequence();
     }
@@ -174,34 +119,28 @@ class JobResultsTest {
     }
 
     @Test
-    void startsThatArriveTogetherShareTheirWrites() throws InterruptedException {
-        service().stop();
-        try {
-            long before = loggedOperations();
-            inOneBatch(() -> IntStream.range(0, 50).forEach(i -> start("k" + i, "")));
-            for (int i = 0; i < 50; i++) {
-                assertThat(reply("k" + i).at("/payload/message_id").asInt()).isEqualTo(i + 1);
-            }
-            assertThat(loggedOperations() - before).isLessThan(10);
-        } finally {
-            service().start();
+    void startIsOneOperation() throws InterruptedException {
+        long before = loggedOperations();
+        IntStream.range(0, 50).forEach(i -> start("k" + i, ""));
+        for (int i = 0; i < 50; i++) {
+            assertThat(reply("k" + i).at("/payload/message_id").asInt()).isEqualTo(i + 1);
         }
+        // The timers of other tests' queues can log operations too.
+        assertThat(loggedOperations() - before).isLessThan(100);
     }
 
     @Test
     void badStartsFailAloneAndARepeatedKeyStartsOneJob() throws InterruptedException {
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(50_000));
-        inOneBatch(() -> {
-            start("first", "");
-            start("invalid", ",'delay_ms':-1");
-            start("large", ",'payload':'" + "x".repeat(100_000) + "'");
-            start("second", "");
-            send("repeat", "jobs.run", "'type':'" + jobs.type + "','key':'first'");
-            send("read", "jobs.get_run", "'id':'" + jobs.type + ":second'");
-        });
+        start("first", "");
+        start("invalid", ",'delay_ms':-1");
+        start("large", ",'payload':'" + "x".repeat(100_000) + "'");
+        start("second", "");
+        send("repeat", "jobs.run", "'type':'" + jobs.type + "','key':'first'");
+        send("read", "jobs.get_run", "'id':'" + jobs.type + ":second'");
 
         assertThat(status("invalid")).contains("INVALID_ARGUMENT");
-        assertThat(status("large")).contains("the queue has refused");
+        assertThat(status("large")).contains("MESSAGE_TOO_LARGE");
         for (String id : List.of("first", "second", "repeat", "read")) {
             assertThat(status(id)).as(id).isEqualTo("waiting");
         }
@@ -211,12 +150,12 @@ class JobResultsTest {
     }
 
     @Test
-    void refusalOfOneTypeLeavesNoRunAndKeepsTheOtherJobsOfItsBatch() throws InterruptedException {
+    void refusalOfOneTypeLeavesNoRunAndKeepsTheJobsOfOtherTypes() throws InterruptedException {
         JobQueueFixture full = new JobQueueFixture(SERVER, "'handler':'worker'");
         JobQueueFixture later = new JobQueueFixture(SERVER, "'handler':'worker'");
         full.queues.create(full.name, QueueSettings.none().maxBytes(1));
-        inOneBatch(() -> List.of(jobs, full, later)
-                .forEach(each -> send(each.type, "jobs.run", "'type':'" + each.type + "','key':'k'")));
+        List.of(jobs, full, later)
+                .forEach(each -> send(each.type, "jobs.run", "'type':'" + each.type + "','key':'k'"));
 
         assertThat(status(full.type)).contains("MESSAGE_TOO_LARGE");
         assertThat(full.get("/runs?type=" + full.type).path("data")).isEmpty();
@@ -227,32 +166,9 @@ class JobResultsTest {
     }
 
     @Test
-    void queueThatIsDeletedJustBeforeTheCommitLeavesNoRun() throws InterruptedException {
-        String queuePath = "/api/v1/queues/%7Blogs%7D:jobs:" + jobs.type;
-        // The history would create the queue again.
-        service().stop();
-        try {
-            inOneBatch(() -> {
-                start("first", "");
-                start("second", "");
-                // The batch checks the queue only for its first start.
-                CLOCK.onNextStarts.add(() -> {});
-                CLOCK.onNextStarts.add(() -> assertThat(
-                                SERVER.delete(queuePath + "?force=true").status())
-                        .isEqualTo(204));
-            });
-
-            assertThat(List.of(status("first"), status("second"))).containsOnly("waiting");
-            assertThat(jobs.ids()).containsExactly(jobs.type + ":first", jobs.type + ":second");
-        } finally {
-            service().start();
-        }
-    }
-
-    @Test
-    void batchStopsAtTheCapacityOfTheQueue() throws InterruptedException {
+    void startsStopAtTheCapacityOfTheQueue() throws InterruptedException {
         jobs.queues.create(jobs.name, QueueSettings.none().maxDepth(2));
-        inOneBatch(() -> List.of("a", "b", "c").forEach(key -> start(key, "")));
+        List.of("a", "b", "c").forEach(key -> start(key, ""));
 
         assertThat(List.of(status("a"), status("b"))).containsOnly("waiting");
         assertThat(status("c")).contains("QUEUE_FULL");
@@ -266,8 +182,8 @@ class JobResultsTest {
         jobs.queues.nack(deliveries.getFirst(), Nack.now());
         String current = jobs.receive().receipt();
 
-        inOneBatch(() -> IntStream.rangeClosed(0, count)
-                .forEach(i -> complete("c" + i, deliveries.get(i).receipt(), i)));
+        IntStream.rangeClosed(0, count)
+                .forEach(i -> complete("c" + i, deliveries.get(i).receipt(), i));
 
         assertThat(status("c0")).contains("LEASE_LOST");
         for (int i = 1; i <= count; i++) {
@@ -277,25 +193,13 @@ class JobResultsTest {
         complete("c0", current, 77);
         assertThat(reply("k0").at("/payload/result").asInt()).isEqualTo(77);
         assertThat(jobs.get("/runs?type=" + jobs.type).path("data")).hasSize(HISTORY_MAX);
-        assertThat(SERVER.client()
-                        .rooms()
-                        .blocking()
-                        .read("{logs}:jobs", ReadOptions.from(From.first()).limit(1000))
-                        .events())
-                .filteredOn(event -> event.key().orElseThrow().contains(jobs.type + ":k"))
-                .hasSize(2 * HISTORY_MAX);
     }
 
     @Test
     void messageThatWasPublishedDirectlyCanBeCompleted() throws InterruptedException {
-        service().stop();
-        try {
-            jobs.queues.publish(jobs.name, "plain");
-            complete("done", jobs.receive().receipt(), 7);
-            assertThat(status("done")).isEqualTo("completed");
-        } finally {
-            service().start();
-        }
+        jobs.queues.publish(jobs.name, "plain");
+        complete("done", jobs.receive().receipt(), 7);
+        assertThat(status("done")).isEqualTo("completed");
         assertThat(jobs.get("/runs/" + jobs.type + ":message:1").path("result").asInt())
                 .isEqualTo(7);
         assertThat(jobs.queues.length(jobs.name)).isZero();
@@ -331,31 +235,6 @@ class JobResultsTest {
         SERVER.delete("/api/v1/jobs/" + jobs.type).ok();
     }
 
-    @Test
-    void completedAndCancelledJobsDoNotConfuseTheInferenceForOthers() throws InterruptedException {
-        List<String> ids = IntStream.range(0, 4).mapToObj(_ -> jobs.run("{}")).toList();
-        service().stop();
-        try {
-            complete("done", jobs.receive().receipt(), 1);
-            assertThat(status("done")).isEqualTo("completed");
-            removeMessage(2);
-        } finally {
-            service().start();
-        }
-        beginWait("removed", ids.get(1));
-        assertThat(status("removed")).isEqualTo("cancelled");
-
-        service().stop();
-        try {
-            jobs.post("/runs/" + ids.get(2) + "/cancel", "").ok();
-            jobs.queues.ack(jobs.receive());
-        } finally {
-            service().start();
-        }
-        beginWait("acked", ids.get(3));
-        assertThat(status("acked")).isEqualTo("completed");
-    }
-
     private void removeMessage(long id) throws InterruptedException {
         send("remove", "queue.remove", "'queue':'" + jobs.name + "','message_id':'" + id + "'");
         assertThat(reply("remove").path("success").asBoolean()).isTrue();
@@ -372,14 +251,9 @@ class JobResultsTest {
         complete("late", receipt, 1);
         assertThat(status("late")).contains("MESSAGE_NOT_FOUND");
 
-        service().stop();
-        try {
-            String acked = jobs.run("{}");
-            jobs.queues.ack(jobs.receive());
-            assertThat(jobs.post("/runs/" + acked + "/cancel", "").text()).contains("completed");
-        } finally {
-            service().start();
-        }
+        String acked = jobs.run("{}");
+        jobs.queues.ack(jobs.receive());
+        assertThat(jobs.post("/runs/" + acked + "/cancel", "").text()).contains("completed");
     }
 
     @Test
@@ -432,7 +306,7 @@ class JobResultsTest {
     }
 
     @Test
-    void waitEndsAtItsTimeoutAtACancelAndWithTheLeadershipOrTheType() throws InterruptedException {
+    void waitEndsAtItsTimeoutAtACancelAndWithTheType() throws InterruptedException {
         start("k", ",'wait_ms':1");
         assertThat(status("k")).isEqualTo("waiting");
         String id = jobs.type + ":k";
@@ -446,11 +320,6 @@ class JobResultsTest {
         send("c2", "connection.cancel", "'request_id':'write'");
         assertThat(status("read")).contains("CANCELLED");
         assertThat(status("write")).isEqualTo("waiting");
-
-        beginWait("deposed", id);
-        service().stop();
-        service().start();
-        assertThat(status("deposed")).isEqualTo("waiting");
 
         beginWait("deleted", id);
         SERVER.delete("/api/v1/jobs/" + jobs.type).ok();

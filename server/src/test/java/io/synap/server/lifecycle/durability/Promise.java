@@ -23,7 +23,7 @@ enum Promise {
     /** To save time, most of the extensions' commands are tested only for their own promise, which is the strongest. */
     boolean appliesTo(CommandSpec command) {
         return this == EXTENSION
-                ? PowerCutServer.isOfExtension(command) && !command.name().equals("jobs.report")
+                ? PowerCutServer.isOfExtension(command)
                 : !PowerCutServer.isOfExtension(command)
                         || command.name().matches("jobs\\..*|logs.create_project|logs.ingest");
     }

@@ -2,12 +2,17 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +80,38 @@ class JobPermissionTest {
                 "DELETE /jobs/schedules/nightly")) {
             assertThat(ask(other, line, "")).as(line).startsWith("404");
         }
+    }
+
+    @Test
+    void typeWithAHashTagIsAuthorizedByItsOwnQueueAlsoInATransaction() {
+        String owner = lab.key(List.of(PermissionGrant.of("queue:synap-jobs:{shop}*", List.of("*"))), 0);
+        String step = "{'command':'transaction.run','payload':{'commands':[{'command':'jobs.%s','payload':{%s}}]}}";
+        String start = step.formatted("run", "'type':'{shop}mail','key':'k'");
+        String cancel = step.formatted("cancel", "'id':'{shop}mail:k'");
+        assertThat(ask(owner, "POST /jobs", "{'type':'{shop}mail','handler':'worker'}"))
+                .startsWith("201");
+        assertThat(ask(owner, "POST /command", start)).contains("waiting");
+        assertThat(ask(owner, "GET /jobs/%7Bshop%7Dmail/runs", "")).contains("{shop}mail:k");
+
+        String other = key("*", "*");
+        assertThat(ask(other, "POST /jobs/%7Bshop%7Dmail/run", "{}")).startsWith("403");
+        assertThat(ask(other, "GET /jobs/%7Bshop%7Dmail/runs", "")).startsWith("403");
+        assertThat(ask(other, "GET /jobs/runs/%7Bshop%7Dmail:k", "")).startsWith("404");
+        assertThat(ask(other, "POST /command", start)).contains("NO_PERMISSION");
+        assertThat(ask(other, "POST /command", cancel)).contains("JOB_NOT_FOUND");
+        assertThat(ask(owner, "POST /command", cancel)).contains("cancelled");
+    }
+
+    @Test
+    void nameOfAUserSelectsJobQueuesOnlyBelowTheirPrefix() {
+        byte[] queue = "synap-jobs:{shop}mail".getBytes(StandardCharsets.UTF_8);
+        BiPredicate<String, String> allows = (resource, user) -> EffectivePermissions.of(
+                        List.of(PermissionGrant.of(resource, List.of("read"))), user)
+                .allows(PermissionDomain.QUEUE, Permission.READ, queue);
+
+        assertThat(allows.test("queue:${user}:*", "synap-jobs")).isFalse();
+        assertThat(allows.test("queue:synap-jobs:{${user}}*", "shop")).isTrue();
+        assertThat(allows.test("queue:synap-jobs:{${user}}*", "other")).isFalse();
     }
 
     @Test
