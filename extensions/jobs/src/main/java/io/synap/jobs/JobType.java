@@ -1,7 +1,11 @@
 package io.synap.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.job.BuiltInJobType;
 import io.synap.extension.storage.JobStorageNames;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Permission;
 
 /**
@@ -23,7 +27,7 @@ record JobType(
         long createdMs)
         implements JobStore.Item {
     static final String BUILT_IN = "builtin";
-    static final String WEBHOOK = JobStorageNames.WEBHOOK;
+    static final String WEBHOOK = "webhook";
     static final String WORKER = "worker";
 
     static JobType of(String id, String handler, String description, String secret, long createdMs) {
@@ -40,12 +44,17 @@ record JobType(
                 createdMs);
     }
 
-    static String queue(String type) {
-        return JobStore.ROOM + ":" + type;
+    static JobType of(BuiltInJobType type) {
+        return of(type.name(), BUILT_IN, type.description(), "", 0);
+    }
+
+    /** The shard of the type's queue. */
+    static int shard(String type) {
+        return HashSlots.shardOf(JobStorageNames.queueOf(type).getBytes(UTF_8));
     }
 
     String queue() {
-        return queue(id);
+        return JobStorageNames.queueOf(id);
     }
 
     boolean runsInServer() {
