@@ -17,8 +17,8 @@ final class QueueReceiveExecutor {
     private long timerBudget;
 
     /**
-     * Executes a RECEIVE. Messages are ordered by priority, then by id. To prevent starvation, every Nth delivery takes
-     * the oldest message of the lowest priority; N is a queue setting.
+     * Executes a RECEIVE. Messages are ordered by priority, then by the turn of their fairness key, then by id. To
+     * prevent starvation, every Nth delivery takes the next message of the lowest priority; N is a queue setting.
      *
      * @param queueCount the number of queues in the shard
      */
@@ -99,15 +99,20 @@ final class QueueReceiveExecutor {
         return delivered;
     }
 
-    /** The next message to deliver; 0 if there is none. */
+    /** Selects the next message to deliver, which uses the turn of its fairness key; 0 if there is none. */
     private long next(Queue queue, long now) {
         ReadyMessages ready = queue.backlog.ready();
         long fairnessInterval = queue.setting(QueueSetting.FAIRNESS_EVERY);
         boolean lowest = fairnessInterval > 0 && (queue.deliveryCounter + 1) % fairnessInterval == 0;
+        long fairnessLimit = queue.setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX);
         while (true) {
-            long message = lowest ? ready.lowest() : ready.highest();
-            if (message == 0 || QueueMessageBlock.ttlDeadline(message) > now) {
-                queue.deliveryCounter += message == 0 ? 0 : 1;
+            long message = ready.next(lowest, fairnessLimit);
+            if (message == 0) {
+                return 0;
+            }
+            if (QueueMessageBlock.ttlDeadline(message) > now) {
+                queue.deliveryCounter++;
+                ready.endTurn(message);
                 return message;
             }
             if (timerBudget == 0) {

@@ -3,6 +3,8 @@ package io.synap.engine.queue;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 import io.synap.protocol.oplog.Incarnations;
+import io.synap.protocol.state.ShardDigestRange;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * A deep queue also has a {@link PackedMessageList}, whose messages are unpacked when they are the first of their
  * priority, or are about to change. The delivery order does not depend on which structure holds a message.
  *
+ * <p>Messages with a fairness key have their own level for each priority, and are also in the {@link FairnessRotation}.
+ * Their lists give only the oldest message and the ready times, while the rotation selects what is delivered.
+ *
  * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message are its
  * {@link ReadyMessageLinks}. After a requeue at the tail, they hold the id that the message follows and its requeue
  * number. In any other out-of-order message, the first holds the time at which it became ready.
@@ -25,7 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class ReadyMessages {
     static final int PRIORITIES = 10;
 
-    /** The messages of one priority. */
+    /** The levels from {@link #PRIORITIES} on hold the messages with a fairness key. */
+    private static final int LEVELS = 2 * PRIORITIES;
+
+    private static final int KEYLESS_LEVELS_MASK = (1 << PRIORITIES) - 1;
+
+    /** The messages of one priority that either have a fairness key or have none. */
     private static final class Level {
         long head;
         long tail;
@@ -44,7 +54,7 @@ final class ReadyMessages {
 
     private final PagedIndex messages;
     /**
-     * The messages that are in no list. Maps the two-part key (major, minor) to the message id: major combines priority
+     * The messages that are in no list. Maps the two-part key (major, minor) to the message id: major combines level
      * and position, and minor is the requeue number.
      */
     private OrderedIndex outOfOrder;
@@ -54,14 +64,20 @@ final class ReadyMessages {
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
     private OrderedIndex requeuedAtTail;
 
-    /** By priority; null until a message has that priority. */
-    private final @Nullable Level[] levels = new Level[PRIORITIES];
-    /** One bit for each priority with messages. */
-    private int priorityMask;
+    /** By {@link #levelIndexOf}; null until it has a message. The array grows with the first fairness key. */
+    private @Nullable Level[] levels = new Level[PRIORITIES];
+    /** One bit for each level with messages. */
+    private int levelMask;
+
+    private final byte[] queueName;
+
+    /** Null until a message has a fairness key. */
+    private @Nullable FairnessRotation rotation;
 
     private long size;
 
-    ReadyMessages(QueueMemory memory, QueueByteCounter byteCounter, PagedIndex messages) {
+    ReadyMessages(QueueMemory memory, QueueByteCounter byteCounter, PagedIndex messages, byte[] queueName) {
+        this.queueName = queueName;
         this.memory = memory;
         this.byteCounter = byteCounter;
         this.messages = messages;
@@ -75,25 +91,95 @@ final class ReadyMessages {
     }
 
     long count(int priority) {
-        Level level = levels[priority];
-        return level == null ? 0 : level.count;
+        return countOfLevel(priority) + countOfLevel(PRIORITIES + priority);
     }
 
-    /** The first message of the highest priority; 0 if there is none. */
-    long highest() {
-        return priorityMask == 0 ? 0 : firstOfPriority(31 - Integer.numberOfLeadingZeros(priorityMask));
+    private long countOfLevel(int index) {
+        return hasMessages(index) ? level(index).count : 0;
     }
 
-    /** The first message of the lowest priority; 0 if there is none. */
-    long lowest() {
-        return priorityMask == 0 ? 0 : firstOfPriority(Integer.numberOfTrailingZeros(priorityMask));
+    private boolean hasMessages(int levelIndex) {
+        return (levelMask & 1 << levelIndex) != 0;
+    }
+
+    /**
+     * The next message of the highest or lowest priority that has one to deliver; 0 if there is none.
+     *
+     * @param fairnessLimit the most messages in flight for each fairness key; 0 is unlimited
+     */
+    long next(boolean lowestFirst, long fairnessLimit) {
+        int priorities = (levelMask | levelMask >>> PRIORITIES) & KEYLESS_LEVELS_MASK;
+        while (priorities != 0) {
+            int priority = lowestFirst
+                    ? Integer.numberOfTrailingZeros(priorities)
+                    : 31 - Integer.numberOfLeadingZeros(priorities);
+            long message =
+                    hasMessages(PRIORITIES + priority) ? nextInTurn(priority, fairnessLimit) : firstOfLevel(priority);
+            if (message != 0) {
+                return message;
+            }
+            priorities &= ~(1 << priority);
+        }
+        return 0;
+    }
+
+    private long nextInTurn(int priority, long fairnessLimit) {
+        FairnessRotation keys = ownRotation();
+        keys.applyLimit(fairnessLimit);
+        long participant = keys.next(priority);
+        if (participant == 0) {
+            return 0;
+        }
+        if (participant == FairnessRotation.participantWithoutKey(priority)) {
+            return firstOfLevel(priority);
+        }
+        long inOrderId = keys.firstIdInOrder(participant);
+        long atTailId = requeuedAtTail.isEmpty() ? 0 : keys.firstIdAtTail(participant);
+        boolean isInOrderFirst = atTailId == 0
+                || (inOrderId != 0 && inOrderId <= QueueMessageBlock.firstStateWord(messages.get(atTailId)));
+        return messages.get(isInOrderFirst ? inOrderId : atTailId);
+    }
+
+    /** Passes the turn on. Must be called before the result of {@link #next} is delivered. */
+    void endTurn(long message) {
+        if (rotation != null && hasMessages(PRIORITIES + QueueMessageBlock.priority(message))) {
+            rotation.moveToEnd(FairnessRotation.participantOf(message));
+        }
+    }
+
+    /** Whether there are messages, but each has a fairness key that is at this limit in flight. */
+    boolean areAllAtFairnessLimit(long fairnessLimit) {
+        if (rotation == null || levelMask == 0 || (levelMask & KEYLESS_LEVELS_MASK) != 0) {
+            return false;
+        }
+        rotation.applyLimit(fairnessLimit);
+        return !rotation.hasEligibleParticipant();
+    }
+
+    /** Whether a message, in any state, has a fairness key that is at this limit in flight. */
+    boolean isAtFairnessLimit(long message, long fairnessLimit) {
+        return rotation != null && rotation.isAtLimit(message, fairnessLimit);
+    }
+
+    /** Counts the start (1) or the end (-1) of a lease for the message's fairness key. */
+    void countLease(long message, int delta) {
+        if (FairnessRotation.hasKey(message)) {
+            ownRotation().countLease(message, delta);
+        }
+    }
+
+    private FairnessRotation ownRotation() {
+        if (rotation == null) {
+            rotation = new FairnessRotation(memory, byteCounter, queueName);
+        }
+        return rotation;
     }
 
     /** The oldest message; 0 if there is none. */
     long oldest() {
         long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
-        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
-            long message = firstOfPriority(Integer.numberOfTrailingZeros(bits));
+        for (int bits = levelMask; bits != 0; bits &= bits - 1) {
+            long message = firstOfLevel(Integer.numberOfTrailingZeros(bits));
             if (oldest == 0 || QueueMessageBlock.id(message) < QueueMessageBlock.id(oldest)) {
                 oldest = message;
             }
@@ -104,7 +190,7 @@ final class ReadyMessages {
     /** The earliest time at which a message became ready; 0 without one. It unpacks nothing, so metrics may call it. */
     long oldestReadyMillis() {
         long millis = byReadyTime.firstMajor();
-        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+        for (int bits = levelMask; bits != 0; bits &= bits - 1) {
             Level level = level(Integer.numberOfTrailingZeros(bits));
             if (level.head != 0) {
                 millis = Math.min(millis, QueueMessageBlock.readyMillis(level.head));
@@ -116,8 +202,8 @@ final class ReadyMessages {
         return size == 0 ? 0 : millis;
     }
 
-    private long firstOfPriority(int priority) {
-        Level level = level(priority);
+    private long firstOfLevel(int index) {
+        Level level = level(index);
         PackedMessageList packed = level.packed;
         if (packed != null && (level.head == 0 || packed.firstId() < QueueMessageBlock.id(level.head))) {
             placeUnpacked(packed.takeFirst(), packed, level);
@@ -127,21 +213,24 @@ final class ReadyMessages {
             return head;
         }
         OrderedIndex.Item indexItem = memory.indexItem;
-        if (!outOfOrder.seek(major(priority, 0), 0, indexItem)) {
+        if (!outOfOrder.seek(major(index, 0), 0, indexItem)) {
             throw new IllegalStateException("a returned message is missing");
         }
         // On a tie the head wins, because the other message was requeued after it.
-        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= indexItem.major
+        return head != 0 && major(index, QueueMessageBlock.id(head)) <= indexItem.major
                 ? head
                 : messages.get(indexItem.payload);
     }
 
     /** Adds a message that became ready at this time. */
     void add(long message, long readyMillis) {
-        int priority = QueueMessageBlock.priority(message);
-        Level level = getOrCreateLevel(priority);
+        int index = levelIndexOf(message);
+        Level level = getOrCreateLevel(index);
         place(message, readyMillis, level);
-        countAdded(priority, level);
+        countAdded(index, level);
+        if (index >= PRIORITIES) {
+            ownRotation().add(message);
+        }
     }
 
     /** Adds a packed copy of a message; false if {@link PackedMessageList#tryAdd} refuses it. */
@@ -160,7 +249,7 @@ final class ReadyMessages {
 
     /** Writes the block of a packed message to the target. The message stays packed. */
     void copyPacked(long id, long target) {
-        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+        for (int bits = levelMask; bits != 0; bits &= bits - 1) {
             PackedMessageList packed = level(Integer.numberOfTrailingZeros(bits)).packed;
             if (packed != null && packed.tryCopy(id, target)) {
                 return;
@@ -171,7 +260,7 @@ final class ReadyMessages {
 
     /** Moves a packed message into a block of its own, and returns that. */
     long unpack(long id) {
-        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
+        for (int bits = levelMask; bits != 0; bits &= bits - 1) {
             Level level = level(Integer.numberOfTrailingZeros(bits));
             PackedMessageList packed = level.packed;
             long message = packed == null ? 0 : packed.take(id);
@@ -202,9 +291,29 @@ final class ReadyMessages {
         forEachPackedList(packed -> packed.forEachChunk(visitor));
     }
 
-    /** Gives back the space that was allocated for further packed messages of a shard image. */
+    /** Stores the turns of fairness keys from a shard image item. */
+    void restoreTurns(long item) {
+        ownRotation().restore(item);
+    }
+
+    /** Completes the rotation, and gives back the space that was allocated for further packed messages of an image. */
     void finishRestore() {
         forEachPackedList(PackedMessageList::closeOpenChunk);
+        if (rotation != null) {
+            rotation.finishRestore(levelMask & levelMask >>> PRIORITIES);
+        }
+    }
+
+    /** Mixes in the turns of the fairness keys. Without any, it returns the state. */
+    long digest(long state, ShardDigestRange range) {
+        return rotation == null ? state : rotation.turns().digest(state, range);
+    }
+
+    /** Excludes the turns from later shard images. */
+    void retire() {
+        if (rotation != null) {
+            rotation.turns().retire();
+        }
     }
 
     private void forEachPackedList(Consumer<PackedMessageList> action) {
@@ -215,24 +324,45 @@ final class ReadyMessages {
         }
     }
 
-    private void countAdded(int priority, Level level) {
-        level.count++;
-        priorityMask |= 1 << priority;
+    private void countAdded(int index, Level level) {
         size++;
+        if (level.count++ == 0) {
+            levelMask |= 1 << index;
+            updateTurnWithoutKey(index % PRIORITIES);
+        }
     }
 
-    private Level getOrCreateLevel(int priority) {
-        Level level = levels[priority];
+    /** The messages without a fairness key have a turn only while they share their priority with a key. */
+    private void updateTurnWithoutKey(int priority) {
+        if (rotation == null) {
+            return;
+        }
+        if (hasMessages(priority) && hasMessages(PRIORITIES + priority)) {
+            rotation.join(FairnessRotation.participantWithoutKey(priority));
+        } else {
+            rotation.leave(FairnessRotation.participantWithoutKey(priority));
+        }
+    }
+
+    private static int levelIndexOf(long message) {
+        return QueueMessageBlock.priority(message) + (FairnessRotation.hasKey(message) ? PRIORITIES : 0);
+    }
+
+    private Level getOrCreateLevel(int index) {
+        if (index >= levels.length) {
+            levels = Arrays.copyOf(levels, LEVELS);
+        }
+        Level level = levels[index];
         if (level == null) {
             level = new Level();
-            levels[priority] = level;
+            levels[index] = level;
         }
         return level;
     }
 
-    /** The level of a priority that has messages. */
-    private Level level(int priority) {
-        return Objects.requireNonNull(levels[priority]);
+    /** A level that has messages. */
+    private Level level(int index) {
+        return Objects.requireNonNull(levels[index]);
     }
 
     /** Puts a message into the list or the out-of-order index. */
@@ -286,8 +416,11 @@ final class ReadyMessages {
     }
 
     void remove(long message) {
-        int priority = QueueMessageBlock.priority(message);
-        Level level = level(priority);
+        int index = levelIndexOf(message);
+        Level level = level(index);
+        if (index >= PRIORITIES) {
+            ownRotation().remove(message);
+        }
         if (QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
             if (!outOfOrder.remove(major(message), requeueNumberOf(message))
                     || !byReadyTime.remove(QueueMessageBlock.readyMillis(message), QueueMessageBlock.id(message))) {
@@ -307,7 +440,8 @@ final class ReadyMessages {
             setPrevious(next, previous, level);
         }
         if (--level.count == 0) {
-            priorityMask &= ~(1 << priority);
+            levelMask &= ~(1 << index);
+            updateTurnWithoutKey(index % PRIORITIES);
         }
         size--;
     }
@@ -315,7 +449,7 @@ final class ReadyMessages {
     /** Updates the list links after a message's block was relocated. */
     void onRelocated(long message) {
         if (!QueueMessageBlock.hasFlag(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            Level level = level(QueueMessageBlock.priority(message));
+            Level level = level(levelIndexOf(message));
             setNext(ReadyMessageLinks.previous(message), message, level);
             setPrevious(ReadyMessageLinks.next(message), message, level);
         }
@@ -325,6 +459,7 @@ final class ReadyMessages {
     boolean free(int limit) {
         boolean more = outOfOrder.removeFirst(limit);
         more |= byReadyTime.removeFirst(limit);
+        more |= rotation != null && rotation.free(limit);
         for (Level level : levels) {
             more |= level != null && level.packed != null && level.packed.free(limit);
         }
@@ -357,7 +492,7 @@ final class ReadyMessages {
     private static long major(long message) {
         boolean atTail = QueueMessageBlock.hasFlag(message, QueueMessageBlock.AT_TAIL);
         return major(
-                QueueMessageBlock.priority(message),
+                levelIndexOf(message),
                 atTail ? QueueMessageBlock.firstStateWord(message) : QueueMessageBlock.id(message));
     }
 
@@ -368,8 +503,8 @@ final class ReadyMessages {
                 : 0;
     }
 
-    /** Orders by descending priority, then by id. */
-    private static long major(int priority, long id) {
-        return ((PRIORITIES - 1L - priority) << Incarnations.NUMBER_BITS) | id;
+    /** Orders by level, then by id. */
+    private static long major(int levelIndex, long id) {
+        return ((long) levelIndex << Incarnations.NUMBER_BITS) | id;
     }
 }
