@@ -199,6 +199,8 @@ public final class OperationType {
     public static final byte QUEUE_MESSAGE_IMAGE = 81;
     /** A deduplication id that a queue remembers. */
     public static final byte QUEUE_DEDUP_IMAGE = 82;
+    /** Turns of the fairness keys of a queue. */
+    public static final byte QUEUE_TURN_IMAGE = 83;
 
     public static final byte STREAM_IMAGE_FIRST = 96;
     /** A room without its events. */

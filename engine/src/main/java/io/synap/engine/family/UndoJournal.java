@@ -29,12 +29,18 @@ public final class UndoJournal {
 
     private ArrayList<Entry> entries = new ArrayList<>();
     private boolean isOpen;
+    private boolean isRollingBack;
     private long serial;
     private long sequenceAtOpen;
     private long bytes;
 
     public boolean isOpen() {
         return isOpen;
+    }
+
+    /** Whether entries are being undone. State with entries of its own must then not follow the changes of other items. */
+    public boolean isRollingBack() {
+        return isRollingBack;
     }
 
     /**
@@ -105,8 +111,13 @@ public final class UndoJournal {
     /** Undoes the changes, and closes the journal. */
     public void rollBack() {
         isOpen = false;
-        for (int i = entries.size() - 1; i >= 0; i--) {
-            entries.get(i).rollBack();
+        isRollingBack = true;
+        try {
+            for (int i = entries.size() - 1; i >= 0; i--) {
+                entries.get(i).rollBack();
+            }
+        } finally {
+            isRollingBack = false;
         }
         clear();
     }

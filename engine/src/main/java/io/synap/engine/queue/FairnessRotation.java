@@ -15,6 +15,9 @@ import io.synap.engine.memory.KeyHash;
  * messages. Like ordering keys, fairness keys are identified by a hash that is equal on every replica.
  */
 final class FairnessRotation {
+    /** The index items that a message with a key adds at most: its position, and the two of a turn. */
+    static final int INDEXES_BYTES_MAX = 3 * QueueMemory.INDEX_ITEM_BYTES;
+
     /** The lower bits of a participant are its priority, and the others its key. */
     private static final long PRIORITY_MASK = 0xf;
 
@@ -42,6 +45,9 @@ final class FairnessRotation {
     /** The limit in flight that {@link #eligible} reflects; 0 is unlimited. */
     private long inFlightMax;
 
+    /** The participant whose message is being replaced; 0 if there is none. */
+    private long heldParticipant;
+
     private boolean isRestoring;
 
     FairnessRotation(QueueMemory memory, QueueByteCounter byteCounter, byte[] queueName) {
@@ -54,7 +60,7 @@ final class FairnessRotation {
     }
 
     static boolean hasKey(long message) {
-        return QueueMessageBlock.fairnessKeyLength(message) > 0;
+        return QueueMessageExtensionSection.fairnessKeyLength(message) > 0;
     }
 
     static long participantOf(long message) {
@@ -66,11 +72,16 @@ final class FairnessRotation {
         return NO_KEY | priority;
     }
 
+    private static int priorityOf(long participant) {
+        return (int) (participant & PRIORITY_MASK);
+    }
+
     private static long keyOf(long message) {
-        int length = QueueMessageBlock.fairnessKeyLength(message);
-        return length == 0
-                ? NO_KEY
-                : (KeyHash.hash(QueueMessageBlock.fairnessKey(message), length, 0) | HASH_BIT) & ~PRIORITY_MASK;
+        int length = QueueMessageExtensionSection.fairnessKeyLength(message);
+        if (length == 0) {
+            return NO_KEY;
+        }
+        return (KeyHash.hash(QueueMessageExtensionSection.fairnessKey(message), length, 0) | HASH_BIT) & ~PRIORITY_MASK;
     }
 
     private static long positionOf(long message) {
@@ -118,10 +129,30 @@ final class FairnessRotation {
 
     /** Removes the turn of a participant, if it has one. */
     void leave(long participant) {
-        long turn = isRebuilding() ? 0 : turns.turnOf(participant);
+        long turn = isRebuilding() || isHeld(participant) ? 0 : turns.turnOf(participant);
         if (turn != 0) {
             changeTurn(participant, turn, 0);
         }
+    }
+
+    /** Until {@link #releaseTurn}, the message's participant and the keyless one of its priority keep their turns. */
+    void holdTurn(long message) {
+        heldParticipant = participantOf(message);
+    }
+
+    private boolean isHeld(long participant) {
+        return heldParticipant != 0
+                && (participant == heldParticipant || participant == participantWithoutKey(priorityOf(heldParticipant)));
+    }
+
+    /** Removes the held turn of a key that has no READY message, and returns the priority. */
+    int releaseTurn() {
+        long participant = heldParticipant;
+        heldParticipant = 0;
+        if (participant != participantWithoutKey(priorityOf(participant)) && !seekMessage(participant, 0)) {
+            leave(participant);
+        }
+        return priorityOf(participant);
     }
 
     /** Whether messages are added and removed only to rebuild a state whose turns are restored separately. */
@@ -160,8 +191,8 @@ final class FairnessRotation {
 
     private void setEligible(long participant, long turn, boolean isEligible) {
         if (isEligible) {
-            eligible.insert(participant & PRIORITY_MASK, turn, participant);
-        } else if (!eligible.remove(participant & PRIORITY_MASK, turn)) {
+            eligible.insert(priorityOf(participant), turn, participant);
+        } else if (!eligible.remove(priorityOf(participant), turn)) {
             throw new IllegalStateException("a turn of a fairness key is missing");
         }
     }

@@ -281,12 +281,21 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** Whether the queue limits its messages in flight or its delivery rate across all consumers. */
     public boolean hasDeliveryLimit() {
-        return rateWindow != null || setting(QueueSetting.IN_FLIGHT_MAX) != 0;
+        return rateWindow != null
+                || setting(QueueSetting.IN_FLIGHT_MAX) != 0
+                || setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX) != 0;
     }
 
     /** Whether a limit is reached. It needs no clock, because a timer reopens a full rate window. */
     boolean isAtDeliveryLimit() {
-        return freeSlots() <= 0 || (rateWindow != null && rateWindow.total() >= setting(QueueSetting.RATE_MAX));
+        return freeSlots() <= 0
+                || (rateWindow != null && rateWindow.total() >= setting(QueueSetting.RATE_MAX))
+                || backlog.ready().areAllAtFairnessLimit(setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX));
+    }
+
+    /** Whether the message has a fairness key with at least {@code fairness_in_flight_max} messages in flight. */
+    public boolean isAtFairnessLimit(long message) {
+        return backlog.ready().isAtFairnessLimit(message, setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX));
     }
 
     /**

@@ -72,7 +72,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         this.imageCodec = imageCodec;
         byteCounter = new QueueByteCounter(memory.used);
         messages = new PagedIndex(memory.nodes, memory.units, this);
-        ready = new ReadyMessages(memory, byteCounter, messages);
+        ready = new ReadyMessages(memory, byteCounter, messages, imageCodec.queueName);
         leases = memory.emptyIndex;
         timers = memory.emptyIndex;
         chains = memory.emptyIndex;
@@ -347,6 +347,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         byteCounter.insert(leases, deadline, QueueMessageBlock.id(message), 0);
         countsByState[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
+        ready.countLease(message, 1);
     }
 
     /** Changes the end of a lease. */
@@ -521,6 +522,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
             if (source.keys != null) {
                 addToKeyIndex(messages.get(id));
             }
+            if (source.ready.hasHadFairnessKeys()) {
+                ready.countLease(messages.get(id), 1);
+            }
         });
         countsByState[QueueMessageState.LEASED.code()] = size();
         leasedBytes = source.leasedBytes;
@@ -629,6 +633,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
 
     /** Subtracts the backlog from the used memory. {@link #free} frees the blocks later. */
     void retire() {
+        ready.retire();
         memory.retire(this, byteCounter, messages);
     }
 
@@ -704,6 +709,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
         if (state == QueueMessageState.LEASED) {
             byteCounter.remove(leases, QueueMessageBlock.firstStateWord(message), id);
             leasedBytes -= QueueMessageBlock.bytes(message);
+            ready.countLease(message, -1);
             return;
         }
         if (state == QueueMessageState.READY) {

@@ -34,6 +34,7 @@ final class QueueDigest {
                 id = range.firstItemAtOrAfter(id + 1, backlog::ceiling)) {
             digest = ofMessage(queue, backlog.get(id), digest, range);
         }
+        digest = backlog.ready().digest(digest, range);
         digest = ofBlocks(queue, queue.deadLetters.letters, digest, range);
         if (queue.outcomes.nextNumber > 1) {
             digest = ofBlocks(queue, queue.outcomes.blocks, KeyHash.mix(digest, queue.outcomes.nextNumber), range);

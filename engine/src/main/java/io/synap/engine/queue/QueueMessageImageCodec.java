@@ -12,7 +12,7 @@ import io.synap.protocol.oplog.OperationType;
  * payload inlined in place of its 8-byte address. Confined to its shard's lock.
  */
 final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
-    private final byte[] queueName;
+    final byte[] queueName;
     private final QueueMemory memory;
 
     QueueMessageImageCodec(byte[] queueName, QueueMemory memory) {

@@ -83,6 +83,7 @@ final class QueuePublishExecutor {
                 count += replaced == 0 ? 1 : 0;
                 bytes += addedBytes(queue, replaced) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
                 bytes += newMessage.extension.keyLength > 0 ? QueueMemory.INDEX_ITEM_BYTES : 0;
+                bytes += newMessage.extension.fairnessKeyLength > 0 ? FairnessRotation.INDEXES_BYTES_MAX : 0;
             }
         }
         return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !mayExceedLimits(operation)
@@ -142,9 +143,11 @@ final class QueuePublishExecutor {
         // receipts must not repeat, and the deduplication index needs increasing ids.
         boolean keepsId = QueueMessageBlock.deliveryNumber(replaced) == 0 && newMessage.dedupIdLength == 0;
         long replacedId = QueueMessageBlock.id(replaced);
+        queue.backlog.ready().holdTurn(replaced);
         QueueMessageTerminator.supersede(queue, queue.backlog.getForChange(replacedId), keepsId, now);
         long id = keepsId ? replacedId : queue.nextId++;
         add(queue, id, !keepsId, now);
+        queue.backlog.ready().releaseTurn();
         return QueuePublishResult.replacement(id);
     }
 

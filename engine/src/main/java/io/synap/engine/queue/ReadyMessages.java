@@ -147,6 +147,22 @@ final class ReadyMessages {
         }
     }
 
+    /**
+     * Keeps the turn of a message until {@link #releaseTurn}, while it is replaced. Otherwise a key whose only message
+     * is replaced often would always have the last turn.
+     */
+    void holdTurn(long message) {
+        if (rotation != null) {
+            rotation.holdTurn(message);
+        }
+    }
+
+    void releaseTurn() {
+        if (rotation != null) {
+            updateTurnWithoutKey(rotation.releaseTurn());
+        }
+    }
+
     /** Whether there are messages, but each has a fairness key that is at this limit in flight. */
     boolean areAllAtFairnessLimit(long fairnessLimit) {
         if (rotation == null || levelMask == 0 || (levelMask & KEYLESS_LEVELS_MASK) != 0) {
@@ -166,6 +182,10 @@ final class ReadyMessages {
         if (FairnessRotation.hasKey(message)) {
             ownRotation().countLease(message, delta);
         }
+    }
+
+    boolean hasHadFairnessKeys() {
+        return rotation != null;
     }
 
     private FairnessRotation ownRotation() {

@@ -438,6 +438,7 @@ public final class ShardQueueStore implements DataTypeStore {
                     queue.backlog.restore(source);
                 }
             }
+            case OperationType.QUEUE_TURN_IMAGE -> queue.backlog.ready().restoreTurns(item);
             case OperationType.QUEUE_DEDUP_IMAGE ->
                 queue.ownDedup().restore(EncodedOperation.valueAddress(item), EncodedOperation.valueLength(item));
             default -> throw new IllegalStateException("an item has an unknown type");

@@ -29,9 +29,9 @@ final class DeduplicationReferenceModel {
         forgotten.addAll(messages);
     }
 
-    /** The message with a deduplication id; 0 if there is none. */
+    /** The newest message with a deduplication id; 0 if there is none. */
     long find(Bytes id, long now) {
-        return remembered.stream()
+        return remembered.reversed().stream()
                 .filter(each -> each.until > now && each.id.equals(id) && !forgotten.contains(each.message))
                 .mapToLong(Remembered::message)
                 .findFirst()

@@ -1,6 +1,7 @@
 package io.synap.engine.queue;
 
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.Header;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +17,12 @@ final class MessageBuilder {
     private int maxDeliveries;
     private Bytes dedupId = Bytes.EMPTY;
     private Bytes orderingKey = Bytes.EMPTY;
+    private Bytes messageKey = Bytes.EMPTY;
+    private Bytes fairnessKey = Bytes.EMPTY;
+    private Bytes origin = Bytes.EMPTY;
+    private boolean trusted;
+    private boolean replace;
+    private long delayMillisMax;
     private final List<Header> headers = new ArrayList<>();
 
     MessageBuilder(String payload) {
@@ -52,6 +59,29 @@ final class MessageBuilder {
         return this;
     }
 
+    MessageBuilder messageKey(String key) {
+        messageKey = Bytes.utf8(key);
+        return this;
+    }
+
+    MessageBuilder fairnessKey(String key) {
+        fairnessKey = Bytes.utf8(key);
+        return this;
+    }
+
+    MessageBuilder origin(String value, boolean isTrusted) {
+        origin = Bytes.utf8(value);
+        trusted = isTrusted;
+        return this;
+    }
+
+    /** The limit of the total delay is 0 for none. */
+    MessageBuilder replace(long totalDelayMillisMax) {
+        replace = true;
+        delayMillisMax = totalDelayMillisMax;
+        return this;
+    }
+
     MessageBuilder header(String name, String value) {
         headers.add(new Header(Bytes.utf8(name), Bytes.utf8(value)));
         return this;
@@ -59,6 +89,14 @@ final class MessageBuilder {
 
     QueueOperation.Message build() {
         return new QueueOperation.Message(
-                payload, priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, List.copyOf(headers));
+                payload,
+                priority,
+                delayMillis,
+                ttlMillis,
+                maxDeliveries,
+                dedupId,
+                orderingKey,
+                List.copyOf(headers),
+                new QueueMessageExtension(messageKey, fairnessKey, trusted, origin, replace, delayMillisMax));
     }
 }

@@ -11,6 +11,7 @@ import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.OperationCodec;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
@@ -120,6 +121,8 @@ final class QueueDeterminismTest {
             for (int i = 0; i < 20_000; i++) {
                 store.publish(new MessageBuilder("x".repeat(i % 500 == 0 ? 40_000 : 50))
                         .key(i % 3 == 0 ? "k" + i % 9_000 : "")
+                        .messageKey(i % 4 == 0 ? "m" + i : "")
+                        .fairnessKey(i % 2 == 0 ? "t" + i % 5_000 : "")
                         .build());
             }
             List<QueueEngineFixture.Received> leased = store.receive("c", 3_000);
@@ -186,9 +189,9 @@ final class QueueDeterminismTest {
         }
     }
 
-    /** Adds messages of every state, some of them large, and deduplication ids for some. */
+    /** Adds messages of every state, some of them large, and deduplication ids, keys and outcomes for some. */
     private static void filled(QueueEngineFixture store, int messages) {
-        store.configure(Map.of());
+        store.configure(QueueSetting.OUTCOMES_MAX, 1_000);
         for (int i = 0; i < messages; i++) {
             store.publish(new MessageBuilder("x".repeat(i % 500 == 0 ? 40_000 : i % 100))
                     .priority(i % 10)
@@ -196,11 +199,17 @@ final class QueueDeterminismTest {
                     .ttl(i % 11 == 0 ? 2_000_000 : 5_000_000)
                     .dedup(i % 13 == 0 ? "d" + store.now + i : "")
                     .key(i % 5 == 0 ? "k" + i % 3 : "")
+                    .messageKey(i % 4 == 1 ? "m" + messages + "." + i : "")
+                    .fairnessKey(i % 3 == 0 ? "t" + i % 700 : "")
                     .build());
         }
         List<QueueEngineFixture.Received> received = store.receive("c", messages / 10);
         for (int i = 0; i < received.size() / 2; i++) {
-            store.reject(received.get(i).receipt(), "bad");
+            if (i % 3 == 2) {
+                store.ack(received.get(i).receipt());
+            } else {
+                store.reject(received.get(i).receipt(), "bad");
+            }
         }
     }
 
@@ -224,6 +233,7 @@ final class QueueDeterminismTest {
         assertThat(right.shard.nextDeadline()).isEqualTo(left.shard.nextDeadline());
         if (left.shard.queues().count() > 0) {
             assertThat(right.queue().oldestReadyMillis()).isEqualTo(left.queue().oldestReadyMillis());
+            assertThat(right.queue().hasReady()).isEqualTo(left.queue().hasReady());
         }
     }
 

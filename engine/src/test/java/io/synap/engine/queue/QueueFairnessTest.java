@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.queue.QueueEngineFixture.Received;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
@@ -118,6 +119,30 @@ final class QueueFairnessTest {
         store.nack(leased.getLast().receipt(), 0, "");
         publish("a4");
         assertThat(receive(10)).isEqualTo("a2 b1 a3 b2 a1 a4");
+    }
+
+    @Test
+    void replacementKeepsTheTurnOfItsKey() {
+        store.publish(message("a1").messageKey("x").build());
+        store.publish(message("-1").messageKey("y").build());
+        publish("b1");
+        store.publish(message("-2").messageKey("y").replace(0).build());
+        store.publish(message("a2").messageKey("x").replace(0).build());
+        assertThat(receive(10)).isEqualTo("a2 -2 b1");
+    }
+
+    @Test
+    void cancelledDeliveryCountsUntilItsReceiptIsSettled() {
+        store.configure(QueueSetting.FAIRNESS_IN_FLIGHT_MAX, 1);
+        store.publish(message("a1").messageKey("x").build());
+        publish("a2");
+        Received leased = store.receiveOne("c");
+        store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(leased.id())));
+        assertThat(receive(1)).isEmpty();
+        store.ready.clear();
+        assertThat(store.ack(leased.receipt())).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
+        assertThat(store.ready).containsExactly(QueueEngineFixture.QUEUE);
+        assertThat(receive(1)).isEqualTo("a2");
     }
 
     @Test

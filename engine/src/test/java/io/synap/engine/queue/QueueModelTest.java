@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.testoutput.TestEffort;
+import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,48 +24,96 @@ final class QueueModelTest {
     void randomQueueOperationsMatchReferenceModel() {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < TestEffort.of(3, 12); round++) {
-            RandomQueueOperations history = new RandomQueueOperations(random, false);
-            QueueReferenceModel model = new QueueReferenceModel();
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
                 if (round % 3 != 0) {
                     store.shard.queues().setPackedDepthMin(round % 3 - 1);
                 }
-                for (int i = 0; i < 4_000; i++) {
-                    Operation operation = history.next();
-                    String context =
-                            round + "." + i + ": " + operation.getClass().getSimpleName();
-                    boolean hadReady = model.hasReady();
-                    store.ready.clear();
-                    model.apply(operation, history.now);
-                    store.now = history.now;
-                    List<QueueEngineFixture.Received> received = new ArrayList<>();
-                    OperationOutcome outcome = store.apply(operation, received);
-                    history.received(received);
-                    assertThat(outcome.rejection()).as(context).isEqualTo(model.rejection);
-                    assertThat(received).as(context).isEqualTo(model.received);
-                    assertThat(outcome.applied()).as(context).isEqualTo(model.applied);
-                    assertThat(outcome.number()).as(context).isEqualTo(model.number);
-                    assertItems(context, outcome, model);
-                    assertThat(store.shard.sequence()).as(context).isEqualTo(model.sequence);
-                    assertThat(store.shard.nextDeadline()).as(context).isEqualTo(model.nextDeadline());
-                    assertThat(store.shard
-                                    .queues()
-                                    .hasReady(QueueEngineFixture.name().toArray()))
-                            .as(context)
-                            .isEqualTo(model.hasReady());
-                    if (!hadReady && model.hasReady()) {
-                        assertThat(store.ready)
-                                .as(context + " wakes a receiver")
-                                .isNotEmpty();
-                    }
-                    if (model.exists && i % 5 == 0) {
-                        assertSame(context, store.queue(), model);
-                        assertOneInFlightPerKey(context, model);
-                    }
-                    if (i % 7 == 0) {
-                        store.shard.reclaimMemory();
-                    }
-                }
+                runHistory("round " + round, store, new RandomQueueOperations(random, false));
+            }
+        }
+    }
+
+    private static void runHistory(String name, QueueEngineFixture store, RandomQueueOperations history) {
+        QueueReferenceModel model = new QueueReferenceModel();
+        EventRecorder listener = new EventRecorder();
+        store.engine.setQueueListener(listener);
+        for (int i = 0; i < 4_000; i++) {
+            Operation operation = history.next();
+            String context = name + "." + i + ": " + operation.getClass().getSimpleName();
+            boolean hadReady = model.hasReady();
+            store.ready.clear();
+            listener.events.clear();
+            model.apply(operation, history.now);
+            store.now = history.now;
+            List<QueueEngineFixture.Received> received = new ArrayList<>();
+            OperationOutcome outcome = store.apply(operation, received);
+            history.received(received);
+            assertThat(outcome.rejection()).as(context).isEqualTo(model.rejection);
+            assertThat(received).as(context).isEqualTo(model.received);
+            assertItems(context, outcome, model);
+            assertThat(outcome.applied()).as(context).isEqualTo(model.applied);
+            assertThat(outcome.number()).as(context).isEqualTo(model.number);
+            assertThat(listener.events).as(context).isEqualTo(model.events);
+            assertThat(store.shard.sequence()).as(context).isEqualTo(model.sequence);
+            assertThat(store.shard.nextDeadline()).as(context).isEqualTo(model.nextDeadline());
+            boolean hasReady = model.hasReady();
+            assertThat(store.shard.queues().hasReady(QueueEngineFixture.name().toArray()))
+                    .as(context)
+                    .isEqualTo(hasReady);
+            if (!hadReady && hasReady) {
+                assertThat(store.ready).as(context + " wakes a receiver").isNotEmpty();
+            }
+            if (model.exists && i % 5 == 0) {
+                assertSame(context, store.queue(), model);
+                assertSameOutcomesAndKeys(context, store.queue(), model, i / 5);
+                assertOneInFlightPerKey(context, model);
+            }
+            if (i % 7 == 0) {
+                store.shard.reclaimMemory();
+            }
+        }
+    }
+
+    /** Records the events in the words of {@link QueueReferenceModel#events}. */
+    private static final class EventRecorder implements QueueListener {
+        final List<String> events = new ArrayList<>();
+
+        @Override
+        public void ended(int shard, Queue queue, long block) {
+            events.add("ended " + QueueMessageDescription.of(block));
+        }
+
+        @Override
+        public void leaseCancelled(int shard, Queue queue, long messageId) {
+            events.add("lease cancelled " + messageId);
+        }
+
+        @Override
+        public void emptied(int shard, Queue queue) {
+            events.add("emptied");
+        }
+    }
+
+    /** Compares all outcomes, and the lookups of a tenth of the keys. */
+    private static void assertSameOutcomesAndKeys(String context, Queue queue, QueueReferenceModel model, int round) {
+        List<QueueMessageDescription> outcomes = new ArrayList<>();
+        long cursor = 0;
+        do {
+            cursor = queue.scanOutcomes(cursor, 4, outcome -> outcomes.add(QueueMessageDescription.of(outcome)));
+        } while (cursor != 0);
+        assertThat(outcomes)
+                .as(context)
+                .isEqualTo(model.outcomes.all.stream()
+                        .map(QueueMessageDescription::of)
+                        .toList());
+        try (Arena arena = Arena.ofConfined()) {
+            for (int number = round % 10; number < RandomQueueOperations.MESSAGE_KEYS; number += 10) {
+                String key = RandomQueueOperations.messageKey(number);
+                long found = queue.findByKey(arena.allocateFrom(key).address(), key.length());
+                ReferenceModelMessage expected = model.findByKey(Bytes.utf8(key));
+                assertThat(found == 0 ? null : QueueMessageDescription.of(found))
+                        .as(context + ", key " + key)
+                        .isEqualTo(expected == null ? null : QueueMessageDescription.of(expected));
             }
         }
     }
@@ -80,13 +130,11 @@ final class QueueModelTest {
         Map<QueueMessageState, Long> counts = new HashMap<>();
         Set<String> consumers = new HashSet<>();
         for (ReferenceModelMessage item : model.live.values()) {
-            long message = queue.find(item.id);
+            long message = queue.findIncludingCancelled(item.id);
             assertThat(message).as(context + ", message " + item.id).isNotZero();
-            assertThat(QueueMessageBlock.state(message)).as(context).isEqualTo(item.state);
-            assertThat(QueueEngineFixture.received(message))
-                    .as(context)
-                    .isEqualTo(new QueueEngineFixture.Received(
-                            item.id, item.delivery, item.count, item.priority, item.payload()));
+            assertThat(QueueMessageDescription.of(message)).as(context).isEqualTo(QueueMessageDescription.of(item));
+            assertThat(QueueMessageBlock.deliveryCount(message)).as(context).isEqualTo(item.count);
+            assertThat(queue.isAtFairnessLimit(message)).as(context).isEqualTo(model.isAtFairnessLimit(item));
             counts.merge(item.state, 1L, Long::sum);
             if (item.leased()) {
                 consumers.add(item.consumer);

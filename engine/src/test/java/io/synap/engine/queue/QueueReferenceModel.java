@@ -11,6 +11,7 @@ import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperation.Receipt;
 import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.oplog.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
@@ -18,12 +19,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simple model of a queue, with sorted maps and full iterations. */
@@ -33,6 +36,8 @@ final class QueueReferenceModel {
     final TreeMap<Long, ReferenceModelMessage> live = new TreeMap<>();
     final TreeMap<Long, ReferenceModelMessage> letters = new TreeMap<>();
     final Map<QueueSetting, Long> settings = new EnumMap<>(QueueSetting.class);
+    final OutcomeReferenceModel outcomes = new OutcomeReferenceModel(this::setting);
+    private final FairnessReferenceModel fairness = new FairnessReferenceModel();
     private final DeduplicationReferenceModel dedup = new DeduplicationReferenceModel();
 
     private final RateReferenceModel rate = new RateReferenceModel();
@@ -54,6 +59,9 @@ final class QueueReferenceModel {
     final List<Long> numbers = new ArrayList<>();
     final List<QueueEngineFixture.Received> received = new ArrayList<>();
 
+    /** What the {@link QueueListener} is told. */
+    final List<String> events = new ArrayList<>();
+
     void apply(Operation operation, long at) {
         long now = Math.max(at, time);
         applied = false;
@@ -62,6 +70,7 @@ final class QueueReferenceModel {
         errors.clear();
         numbers.clear();
         received.clear();
+        events.clear();
         if (operation instanceof QueueOperation.Configure configure) {
             configure(configure);
         } else if (operation instanceof ShardControlOperation.ExpireDueItems advance) {
@@ -82,13 +91,21 @@ final class QueueReferenceModel {
         switch (operation) {
             case QueueOperation.Publish publish -> publish(publish, now);
             case QueueOperation.Receive receive -> receive(receive, now);
-            case QueueOperation.Ack ack -> settle(ack.receipts(), now, item -> live.remove(item.id));
+            case QueueOperation.Ack ack -> settle(ack.receipts(), now, item -> complete(item, Bytes.EMPTY, now));
+            case QueueOperation.Complete complete ->
+                settle(List.of(complete.receipt()), now, item -> {
+                    item.annotation = complete.annotation().length() > 0 ? complete.annotation() : item.annotation;
+                    complete(item, complete.result(), now);
+                });
             case QueueOperation.Nack nack ->
                 settle(nack.receipts(), now, item -> ended(item, nack.error(), nack.delayMillis(), now));
             case QueueOperation.Reject reject ->
                 settle(reject.receipts(), now, item -> die(item, DeathReason.REJECTED, reject.error(), now));
             case QueueOperation.Extend extend ->
-                settle(extend.receipts(), now, item -> item.leaseEnd = now + extend.leaseMillis());
+                extend.receipts().forEach(each -> withLease(each, item -> item.leaseEnd = now + extend.leaseMillis()));
+            case QueueOperation.Annotate annotate -> annotate(annotate);
+            case QueueOperation.Adopt adopt -> adopt(adopt);
+            case QueueOperation.StoreOutcome store -> storeOutcome(store, now);
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> redrive(id, now));
             case QueueOperation.Promote promote -> promote.ids().forEach(id -> promote(id, now));
             case QueueOperation.Remove remove -> remove.ids().forEach(id -> remove(id, remove.onlyDead(), now));
@@ -97,14 +114,10 @@ final class QueueReferenceModel {
                 number = (long) live.size() + letters.size();
                 applied = true;
                 exists = false;
+                events.add("emptied");
             }
             case QueueOperation.Configure ignored -> throw new AssertionError("done before");
-            case QueueOperation.BeginRedrive _,
-                    QueueOperation.EndRedrive _,
-                    QueueOperation.Complete _,
-                    QueueOperation.Annotate _,
-                    QueueOperation.Adopt _,
-                    QueueOperation.StoreOutcome _ -> throw new AssertionError("not modelled");
+            case QueueOperation.BeginRedrive _, QueueOperation.EndRedrive _ -> throw new AssertionError("not modelled");
         }
     }
 
@@ -123,6 +136,8 @@ final class QueueReferenceModel {
             number = 1;
             live.clear();
             letters.clear();
+            outcomes.all.clear();
+            fairness.update(live.values());
             settings.clear();
             dedup.clear();
             rate.configure(0, 1);
@@ -142,18 +157,9 @@ final class QueueReferenceModel {
             return;
         }
         for (QueueOperation.Message message : publish.messages()) {
-            long earlier = earlier(message, now);
+            long duplicate = duplicate(message, now);
             errors.add(null);
-            if (earlier != 0) {
-                numbers.add(-earlier);
-                continue;
-            }
-            ReferenceModelMessage item = item(message, nextId++, now);
-            if (message.dedupId().length() > 0 && setting(QueueSetting.DEDUP_WINDOW_MILLIS) > 0) {
-                dedup.remember(message.dedupId(), item.id, now + setting(QueueSetting.DEDUP_WINDOW_MILLIS));
-            }
-            numbers.add(item.id);
-            enter(item, message.delayMillis() == 0 ? 0 : now + message.delayMillis(), now);
+            numbers.add(duplicate != 0 ? duplicate : store(message, now));
         }
         while (setting(QueueSetting.OVERFLOW) != 0 && exceedsBounds()) {
             ReferenceModelMessage oldest = live.values().stream()
@@ -164,33 +170,77 @@ final class QueueReferenceModel {
                 break;
             }
             die(oldest, DeathReason.MAX_LENGTH, Bytes.EMPTY, now);
-            settleKeys(now);
         }
         applied = true;
         number = numbers.size();
     }
 
+    /** Adds a message or replaces the waiting one of its key. Returns its {@link QueuePublishResult}. */
+    private long store(QueueOperation.Message message, long now) {
+        ReferenceModelMessage replaced = replacedBy(message);
+        boolean keepsId =
+                replaced != null && replaced.delivery == 0 && message.dedupId().length() == 0;
+        ReferenceModelMessage item = item(message, replaced != null && keepsId ? replaced.id : nextId++, now);
+        if (message.dedupId().length() > 0 && setting(QueueSetting.DEDUP_WINDOW_MILLIS) > 0) {
+            dedup.remember(message.dedupId(), item.id, now + setting(QueueSetting.DEDUP_WINDOW_MILLIS));
+        }
+        fairness.hold(replaced);
+        if (replaced != null) {
+            leave(replaced, now);
+        }
+        long due = now + message.delayMillis();
+        if (message.extension().delayMillisMax() > 0) {
+            long seriesStart = item.seriesStart != 0 ? item.seriesStart : now;
+            due = Math.min(due, seriesStart + message.extension().delayMillisMax());
+        }
+        item.awaitsPredecessor = findLive(item.key) != null;
+        enter(item, due > now ? due : 0, now);
+        fairness.hold(null);
+        fairness.update(live.values());
+        return replaced == null ? item.id : QueuePublishResult.replacement(item.id);
+    }
+
+    private @Nullable ReferenceModelMessage replacedBy(QueueOperation.Message message) {
+        ReferenceModelMessage newest =
+                message.extension().replace() ? findLive(message.extension().key()) : null;
+        return newest == null || newest.leased() ? null : newest;
+    }
+
     private ReferenceModelMessage item(QueueOperation.Message message, long id, long now) {
         int priority = message.priority() >= 0 ? message.priority() : (int) setting(QueueSetting.DEFAULT_PRIORITY);
         long ttl = message.ttlMillis() > 0 ? message.ttlMillis() : setting(QueueSetting.MESSAGE_TTL_MILLIS);
-        return new ReferenceModelMessage(id, message, priority, ttl, now);
+        ReferenceModelMessage item = new ReferenceModelMessage(id, message, priority, ttl, now);
+        ReferenceModelMessage replaced = replacedBy(message);
+        if (replaced != null && replaced.delivery == 0) {
+            item.seriesStart = replaced.seriesStart != 0 ? replaced.seriesStart : replaced.published;
+        }
+        return item;
     }
 
     private @Nullable ErrorCode refuse(QueueOperation.Publish publish, long now) {
-        List<QueueOperation.Message> fresh = publish.messages().stream()
-                .filter(message -> earlier(message, now) == 0)
-                .toList();
-        long bytes = fresh.stream()
-                .mapToLong(message -> item(message, 0, now).bytes())
-                .sum();
+        long count = 0;
+        long bytes = 0;
+        long growth = 0;
+        for (QueueOperation.Message message : publish.messages()) {
+            if (duplicate(message, now) == 0) {
+                ReferenceModelMessage replaced = replacedBy(message);
+                long size = item(message, 0, now).bytes();
+                count += replaced == null ? 1 : 0;
+                bytes += size;
+                growth += Math.max(0, size - (replaced == null ? 0 : replaced.bytes()));
+            }
+        }
+        if (!isWithin(count, bytes)) {
+            return ErrorCode.MESSAGE_TOO_LARGE;
+        }
         boolean drops = setting(QueueSetting.OVERFLOW) != 0;
         // A queue that drops its oldest messages can drop all that are not leased.
         List<ReferenceModelMessage> stay =
                 live.values().stream().filter(item -> item.leased() || !drops).toList();
-        if (fresh.isEmpty() || isWithin(stay.size() + fresh.size(), bytes(stay) + bytes)) {
-            return null;
-        }
-        return isWithin(fresh.size(), bytes) ? ErrorCode.QUEUE_FULL : ErrorCode.MESSAGE_TOO_LARGE;
+        long needed = drops ? bytes : growth;
+        return isWithin(count == 0 ? 0 : stay.size() + count, needed == 0 ? 0 : bytes(stay) + needed)
+                ? null
+                : ErrorCode.QUEUE_FULL;
     }
 
     private boolean isWithin(long depth, long bytes) {
@@ -211,8 +261,123 @@ final class QueueReferenceModel {
         return messages.stream().mapToLong(ReferenceModelMessage::bytes).sum();
     }
 
-    private long earlier(QueueOperation.Message message, long now) {
-        return setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0 ? 0 : dedup.find(message.dedupId(), now);
+    /** The {@link QueuePublishResult} of a duplicate; 0 for another message. */
+    private long duplicate(QueueOperation.Message message, long now) {
+        Bytes key = message.extension().key();
+        ReferenceModelMessage known = message.extension().replace() ? null : findByKey(key);
+        if (known != null && known.status != QueueOutcomeStatus.CANCELLED) {
+            return QueuePublishResult.duplicateOf(known.id);
+        }
+        boolean isFreedByCancel = known != null && key.equals(message.dedupId());
+        return isFreedByCancel || setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
+                ? 0
+                : -dedup.find(message.dedupId(), now);
+    }
+
+    /** The newest live message of a key, or else its newest dead letter or outcome. */
+    @Nullable
+    ReferenceModelMessage findByKey(Bytes key) {
+        ReferenceModelMessage message = findLive(key);
+        return message != null ? message : newest(Stream.concat(letters.values().stream(), outcomes.all.stream()), key);
+    }
+
+    private @Nullable ReferenceModelMessage findLive(Bytes key) {
+        return newest(live.values().stream(), key);
+    }
+
+    private static @Nullable ReferenceModelMessage newest(Stream<ReferenceModelMessage> messages, Bytes key) {
+        return key.length() == 0
+                ? null
+                : messages.filter(item -> !item.isCancelledLease && item.key.equals(key))
+                        .max(Comparator.comparingLong(item -> item.id))
+                        .orElse(null);
+    }
+
+    /** The message or dead letter with this id, unless it is a cancelled lease. */
+    private @Nullable ReferenceModelMessage find(long id) {
+        return Stream.concat(Stream.ofNullable(live.get(id)), letters.values().stream())
+                .filter(item -> item.id == id && !item.isCancelledLease)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void annotate(QueueOperation.Annotate annotate) {
+        ReferenceModelMessage item = find(annotate.receipt().id());
+        if (item != null && !item.hasKey() && holdsLease(annotate.receipt(), item)) {
+            report(ErrorCode.MESSAGE_NOT_FOUND, item.id);
+        } else {
+            withLease(annotate.receipt(), leased -> leased.annotate(annotate.annotation()));
+        }
+    }
+
+    private void adopt(QueueOperation.Adopt adopt) {
+        ReferenceModelMessage item = find(adopt.id());
+        if (item == null || item.hasKey() || findByKey(adopt.key()) != null) {
+            report(item == null ? ErrorCode.MESSAGE_NOT_FOUND : ErrorCode.KEY_EXISTS, adopt.id());
+            return;
+        }
+        item.key = adopt.key();
+        item.trusted = adopt.trusted();
+        item.origin = adopt.origin();
+        item.delivered = adopt.deliveredMillis();
+        item.annotate(adopt.annotation());
+        report(null, item.id);
+    }
+
+    private void storeOutcome(QueueOperation.StoreOutcome store, long now) {
+        long id = store.messageId() < nextId ? store.messageId() : 0;
+        if (findByKey(store.key()) != null) {
+            report(ErrorCode.KEY_EXISTS, id);
+        } else if (setting(QueueSetting.OUTCOMES_MAX) == 0) {
+            errors.add(null);
+            numbers.add(id);
+        } else {
+            QueueOperation.Message message =
+                    new QueueOperation.Message(Bytes.EMPTY, -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, store.headers());
+            ReferenceModelMessage item = new ReferenceModelMessage(
+                    id, message, (int) setting(QueueSetting.DEFAULT_PRIORITY), 0, store.publishedMillis());
+            item.key = store.key();
+            item.origin = store.origin();
+            item.annotation = store.annotation();
+            item.delivery = store.deliveries();
+            item.delivered = store.deliveredMillis();
+            item.error = store.error();
+            outcomes.add(item.toOutcome(store.status(), store.result(), Math.min(store.endedMillis(), now)));
+            report(null, id);
+        }
+    }
+
+    private void complete(ReferenceModelMessage item, Bytes result, long now) {
+        leave(item, now);
+        recordOutcome(item, QueueOutcomeStatus.COMPLETED, result, now);
+    }
+
+    private void recordOutcome(ReferenceModelMessage item, QueueOutcomeStatus status, Bytes result, long now) {
+        if (item.hasKey()) {
+            ReferenceModelMessage outcome = item.toOutcome(status, result, now);
+            events.add("ended " + QueueMessageDescription.of(outcome));
+            outcomes.add(outcome);
+        }
+    }
+
+    /** Takes a message out of the queue, and lets those that wait for it proceed. */
+    private void leave(ReferenceModelMessage item, long now) {
+        releaseSuccessor(item, now);
+        live.remove(item.id);
+        settleKeys(now);
+    }
+
+    private @Nullable ReferenceModelMessage successorOf(ReferenceModelMessage item) {
+        ReferenceModelMessage newest = item.leased() && !item.isCancelledLease ? findLive(item.key) : null;
+        return newest != null && newest.awaitsPredecessor ? newest : null;
+    }
+
+    private void releaseSuccessor(ReferenceModelMessage item, long now) {
+        ReferenceModelMessage successor = successorOf(item);
+        if (successor != null) {
+            successor.awaitsPredecessor = false;
+            enter(successor, successor.notBefore, now);
+        }
     }
 
     private void receive(QueueOperation.Receive receive, long now) {
@@ -236,11 +401,13 @@ final class QueueReferenceModel {
                     break;
                 }
                 die(item, DeathReason.EXPIRED, Bytes.EMPTY, now);
-                settleKeys(now);
                 continue;
             }
             deliveryCounter++;
             rate.delivered(now);
+            fairness.delivered(item);
+            item.delivered = item.hasKey() ? now : 0;
+            item.annotation = Bytes.EMPTY;
             item.delivery++;
             item.count++;
             item.state = QueueMessageState.LEASED;
@@ -248,9 +415,9 @@ final class QueueReferenceModel {
             item.consumer = consumer;
             received.add(
                     new QueueEngineFixture.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
+            fairness.update(live.values());
             if (receive.noAck()) {
-                live.remove(item.id);
-                settleKeys(now);
+                complete(item, Bytes.EMPTY, now);
             }
         }
         number = received.size();
@@ -260,6 +427,17 @@ final class QueueReferenceModel {
         long most = setting(QueueSetting.IN_FLIGHT_MAX);
         return most == 0
                 || live.values().stream().filter(ReferenceModelMessage::leased).count() < most;
+    }
+
+    boolean isAtFairnessLimit(ReferenceModelMessage item) {
+        long most = setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX);
+        if (most == 0 || item.fairnessKey().length() == 0) {
+            return false;
+        }
+        Stream<ReferenceModelMessage> leased = live.values().stream().filter(ReferenceModelMessage::leased);
+        return leased.filter(other -> other.fairnessKey().equals(item.fairnessKey()))
+                        .count()
+                >= most;
     }
 
     /** Whether waiting receivers have a reason to try. */
@@ -308,28 +486,37 @@ final class QueueReferenceModel {
         Comparator<ReferenceModelMessage> order =
                 every > 0 && (deliveryCounter + 1) % every == 0 ? byPriority.reversed() : byPriority;
         return live.values().stream()
-                .filter(item -> item.state == QueueMessageState.READY)
-                .min(order.thenComparingLong(item -> item.place).thenComparingLong(item -> item.placeNumber))
+                .filter(item -> item.state == QueueMessageState.READY && !isAtFairnessLimit(item))
+                .min(order.thenComparingLong(fairness::turnOf)
+                        .thenComparingLong(item -> item.place)
+                        .thenComparingLong(item -> item.placeNumber))
                 .orElse(null);
     }
 
+    /** Ends leases. The receipt of a cancelled lease frees its place, and is reported as not found. */
     private void settle(List<Receipt> receipts, long now, Consumer<ReferenceModelMessage> action) {
         for (Receipt receipt : receipts) {
             ReferenceModelMessage item = live.get(receipt.id());
-            boolean dead = letters.values().stream().anyMatch(letter -> letter.id == receipt.id());
-            ErrorCode error = null;
-            if (item == null && !dead) {
-                error = ErrorCode.MESSAGE_NOT_FOUND;
-            } else if (item == null
-                    || !item.leased()
-                    || (receipt.delivery() != 0 && receipt.delivery() != item.delivery)) {
-                error = ErrorCode.LEASE_LOST;
-            } else {
-                action.accept(item);
-                settleKeys(now);
+            if (item != null && item.isCancelledLease && holdsLease(receipt, item)) {
+                leave(item, now);
+                applied = true;
             }
-            report(error, receipt.id());
+            withLease(receipt, action);
         }
+    }
+
+    private void withLease(Receipt receipt, Consumer<ReferenceModelMessage> action) {
+        ReferenceModelMessage item = find(receipt.id());
+        if (item != null && holdsLease(receipt, item)) {
+            action.accept(item);
+            report(null, receipt.id());
+        } else {
+            report(item == null ? ErrorCode.MESSAGE_NOT_FOUND : ErrorCode.LEASE_LOST, receipt.id());
+        }
+    }
+
+    private static boolean holdsLease(Receipt receipt, ReferenceModelMessage item) {
+        return item.leased() && (receipt.delivery() == 0 || receipt.delivery() == item.delivery);
     }
 
     private void report(@Nullable ErrorCode error, long id) {
@@ -348,6 +535,11 @@ final class QueueReferenceModel {
                 !postponed && (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL);
         if (failed && item.count >= most) {
             die(item, DeathReason.MAX_DELIVERIES, error, now);
+            return;
+        }
+        if (successorOf(item) != null) {
+            // The successor replaces the retry.
+            leave(item, now);
             return;
         }
         told(item, error);
@@ -382,19 +574,23 @@ final class QueueReferenceModel {
 
     private static void told(ReferenceModelMessage item, Bytes error) {
         item.events++;
-        item.errorLength = error.length() > 0 ? error.length() : item.errorLength;
+        item.error = error.length() > 0 ? error : item.error;
     }
 
     private void die(ReferenceModelMessage item, DeathReason reason, Bytes error, long now) {
-        live.remove(item.id);
+        leave(item, now);
+        told(item, error);
+        item.state = QueueMessageState.DEAD;
+        item.awaitsPredecessor = false;
+        item.reason = reason;
+        item.ended = now;
+        if (item.hasKey()) {
+            events.add("ended " + QueueMessageDescription.of(item));
+        }
         long most = setting(QueueSetting.DEAD_LETTERS_MAX);
         if (most == 0) {
             return;
         }
-        told(item, error);
-        item.state = QueueMessageState.DEAD;
-        item.reason = reason;
-        item.died = now;
         letters.put(nextLetter++, item);
         for (int i = 0; i < 2 && letters.size() > most; i++) {
             letters.pollFirstEntry();
@@ -410,6 +606,10 @@ final class QueueReferenceModel {
             report(ErrorCode.MESSAGE_NOT_FOUND, id);
             return;
         }
+        if (findLive(letter.getValue().key) != null) {
+            report(ErrorCode.KEY_EXISTS, id);
+            return;
+        }
         if (!isWithin(live.size() + 1L, bytes() + 1)) {
             report(ErrorCode.QUEUE_FULL, id);
             return;
@@ -419,19 +619,28 @@ final class QueueReferenceModel {
         told(item, Bytes.EMPTY);
         item.count = 0;
         item.lost = 0;
+        item.ended = 0;
         item.ttlDeadline = Long.MAX_VALUE;
         enter(item, 0, now);
         report(null, id);
     }
 
     private void remove(long id, boolean onlyDead, long now) {
-        boolean there = !onlyDead && live.remove(id) != null;
-        there |= letters.values().removeIf(letter -> letter.id == id);
-        if (there) {
-            dedup.forget(List.of(id));
+        ReferenceModelMessage item = find(id);
+        if (item == null || (onlyDead && item.state != QueueMessageState.DEAD)) {
+            report(ErrorCode.MESSAGE_NOT_FOUND, id);
+            return;
         }
-        settleKeys(now);
-        report(there ? null : ErrorCode.MESSAGE_NOT_FOUND, id);
+        recordOutcome(item, QueueOutcomeStatus.CANCELLED, Bytes.EMPTY, now);
+        dedup.forget(List.of(id));
+        if (item.leased() && item.hasKey()) {
+            releaseSuccessor(item, now);
+            item.isCancelledLease = true;
+            events.add("lease cancelled " + id);
+        } else if (!letters.values().remove(item)) {
+            leave(item, now);
+        }
+        report(null, id);
     }
 
     private void purge(PurgeScope scope, long now) {
@@ -447,6 +656,9 @@ final class QueueReferenceModel {
         dedup.forget(there);
         number = there.size();
         applied = number > 0;
+        if (applied) {
+            events.add("emptied");
+        }
     }
 
     private Set<Long> ids() {
@@ -469,6 +681,10 @@ final class QueueReferenceModel {
             letters.pollFirstEntry();
             done++;
         }
+        while (done < most && outcomes.nextEnd() <= now) {
+            outcomes.all.removeFirst();
+            done++;
+        }
         return done;
     }
 
@@ -479,11 +695,11 @@ final class QueueReferenceModel {
         long retention = setting(QueueSetting.DEAD_LETTER_RETENTION_MILLIS);
         return retention == 0 || letters.isEmpty()
                 ? Long.MAX_VALUE
-                : letters.firstEntry().getValue().died + retention;
+                : letters.firstEntry().getValue().ended + retention;
     }
 
     long nextDeadline() {
-        long next = Math.min(Math.min(dedup.nextEnd(), rate.nextEnd()), nextLetterEnd());
+        long next = Math.min(Math.min(dedup.nextEnd(), rate.nextEnd()), Math.min(nextLetterEnd(), outcomes.nextEnd()));
         for (ReferenceModelMessage item : live.values()) {
             next = Math.min(next, item.leased() ? item.leaseEnd : item.timer());
         }
@@ -505,7 +721,11 @@ final class QueueReferenceModel {
             long leaseEnd = lease == null ? Long.MAX_VALUE : lease.leaseEnd;
             long timer = timed == null ? Long.MAX_VALUE : timed.timer();
             if (lease != null && leaseEnd <= timer && leaseEnd <= now) {
-                ended(lease, Bytes.EMPTY, -1, now);
+                if (lease.isCancelledLease) {
+                    leave(lease, now);
+                } else {
+                    ended(lease, Bytes.EMPTY, -1, now);
+                }
             } else if (timed != null && timer <= now) {
                 if (timed.ttlDeadline <= now) {
                     die(timed, DeathReason.EXPIRED, Bytes.EMPTY, now);
@@ -515,7 +735,6 @@ final class QueueReferenceModel {
             } else {
                 break;
             }
-            settleKeys(now);
             done++;
         }
         return done;
@@ -527,7 +746,7 @@ final class QueueReferenceModel {
         item.readySince = now;
         item.inItsPlace();
         item.state = QueueMessageState.WAITING;
-        if (item.message.orderingKey().length() == 0) {
+        if (!item.isInChain() && !item.awaitsPredecessor) {
             item.state = notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
         }
         settleKeys(now);
@@ -535,26 +754,26 @@ final class QueueReferenceModel {
 
     /** For each ordering key the message in flight is active, else the oldest; all others wait. */
     private void settleKeys(long now) {
-        Map<String, ReferenceModelMessage> active = new TreeMap<>();
-        for (ReferenceModelMessage item : live.values()) {
-            String key = item.message.orderingKey().toString();
-            if (item.message.orderingKey().length() > 0 && (item.leased() || !active.containsKey(key))) {
-                active.put(key, item);
-            }
+        List<ReferenceModelMessage> chained =
+                live.values().stream().filter(ReferenceModelMessage::isInChain).toList();
+        Map<Bytes, ReferenceModelMessage> active = new HashMap<>();
+        for (ReferenceModelMessage item : chained) {
+            active.merge(item.message.orderingKey(), item, (older, newer) -> newer.leased() ? newer : older);
         }
-        for (ReferenceModelMessage item : live.values()) {
-            if (item.message.orderingKey().length() == 0 || item.leased()) {
-                continue;
-            }
-            boolean isActive = active.get(item.message.orderingKey().toString()) == item;
-            if (isActive && item.state == QueueMessageState.WAITING) {
-                item.state = item.notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
-                item.readySince = now;
-            } else if (!isActive && item.state != QueueMessageState.WAITING) {
+        for (ReferenceModelMessage item : chained) {
+            if (!active.containsValue(item) && item.state != QueueMessageState.WAITING) {
                 item.notBefore = item.state == QueueMessageState.DELAYED ? item.notBefore : 0;
                 item.inItsPlace();
                 item.state = QueueMessageState.WAITING;
             }
         }
+        fairness.update(live.values());
+        for (ReferenceModelMessage item : active.values()) {
+            if (item.state == QueueMessageState.WAITING) {
+                item.state = item.notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
+                item.readySince = now;
+            }
+        }
+        fairness.update(live.values());
     }
 }

@@ -17,6 +17,7 @@ import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -98,7 +99,7 @@ final class QueueRollbackTest {
     }
 
     private static Operation rareOperation(SplittableRandom random) {
-        return switch (random.nextInt(10)) {
+        return switch (random.nextInt(11)) {
             case 0 -> new QueueOperation.Delete(QUEUE);
             case 1 -> create(QUEUE);
             case 2 -> create(Bytes.utf8("{q}other"));
@@ -107,12 +108,18 @@ final class QueueRollbackTest {
             case 5 -> new QueueOperation.BeginRedrive(QUEUE, 0, Bytes.EMPTY, 0, 0, 0, random.nextInt(3));
             case 6 -> new QueueOperation.EndRedrive(QUEUE);
             case 7 -> new QueueOperation.Receive(QUEUE, Bytes.utf8("other"), random.nextInt(1, 600), 0, false);
+            case 8 ->
+                new QueueOperation.Configure(
+                        QUEUE, ConfigureMode.UPDATE, Map.of(QueueSetting.FAIRNESS_IN_FLIGHT_MAX, random.nextLong(3)));
             default -> new ShardControlOperation.ExpireDueItems(random.nextInt(1, 100));
         };
     }
 
     private static Operation create(Bytes name) {
-        return new QueueOperation.Configure(name, ConfigureMode.EITHER, Map.of(QueueSetting.DEDUP_WINDOW_MILLIS, 300L));
+        return new QueueOperation.Configure(
+                name,
+                ConfigureMode.EITHER,
+                Map.of(QueueSetting.DEDUP_WINDOW_MILLIS, 300L, QueueSetting.OUTCOMES_MAX, 20L));
     }
 
     /** What the digest does not cover, because it follows from the messages. */
@@ -123,6 +130,14 @@ final class QueueRollbackTest {
             state.addAll(List.of(queue.bytes(), queue.backlog.leasedBytes()));
             for (QueueMessageState messageState : QueueMessageState.values()) {
                 state.add(queue.count(messageState));
+            }
+            var _ = queue.scanMessages(null, 0, 200, message -> state.add(queue.isAtFairnessLimit(message)));
+            try (Arena arena = Arena.ofConfined()) {
+                for (int number = 0; number < RandomQueueOperations.MESSAGE_KEYS; number++) {
+                    String key = RandomQueueOperations.messageKey(number);
+                    long found = queue.findByKey(arena.allocateFrom(key).address(), key.length());
+                    state.add(found == 0 ? -1 : QueueMessageBlock.id(found));
+                }
             }
             queue.visitConsumersInFlight(Integer.MAX_VALUE, (_, inFlight) -> state.add(inFlight));
         }

@@ -2,12 +2,14 @@ package io.synap.engine.queue;
 
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.Operation;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.Message;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperation.Receipt;
 import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.oplog.ShardControlOperation;
 import java.util.ArrayList;
@@ -18,16 +20,23 @@ import java.util.SplittableRandom;
 
 /**
  * Random operations of every kind on one queue, as clients might send them that remember only a part of what they
- * received.
+ * received. The shares of messages with a message key and with a fairness key change from time to time, and are often 0.
  */
 final class RandomQueueOperations {
+    /** The number of message keys; see {@link #messageKey}. */
+    static final int MESSAGE_KEYS = 100;
+
     private static final int KNOWN_MAX = 30;
 
     private final SplittableRandom random;
     private final boolean withRedrives;
     private final List<Receipt> known = new ArrayList<>();
     private long published;
+    private long highestId;
     private boolean hasLargeBatches;
+    private int messageKeyPercent;
+    private int fairnessKeyPercent;
+    private int operationsUntilNextShares;
 
     long now = 1_000_000;
 
@@ -49,12 +58,91 @@ final class RandomQueueOperations {
                 known.remove(random.nextInt(KNOWN_MAX));
             }
             known.add(message.receipt());
+            highestId = Math.max(highestId, message.id());
         }
     }
 
     Operation next() {
         // Time usually advances, sometimes jumps, and sometimes seems to go back.
         now += random.nextInt(30) == 0 ? random.nextInt(800) - 50 : random.nextInt(6);
+        if (operationsUntilNextShares-- == 0) {
+            operationsUntilNextShares = random.nextInt(400);
+            messageKeyPercent = 45 * random.nextInt(3);
+            fairnessKeyPercent = 50 * random.nextInt(3);
+        }
+        return random.nextInt(800) < messageKeyPercent ? keyOperation() : generalOperation();
+    }
+
+    /** An operation that concerns message keys. */
+    private QueueOperation keyOperation() {
+        Bytes queue = QueueEngineFixture.name();
+        return switch (random.nextInt(10)) {
+            case 0, 1 -> new QueueOperation.Complete(queue, takeReceipt(), text("a", 40), result());
+            case 2, 3 -> new QueueOperation.Annotate(queue, someReceipt(), text("a", 40));
+            case 4, 5 ->
+                new QueueOperation.Remove(queue, false, List.of(someReceipt().id(), recentId()));
+            case 6, 7 ->
+                new QueueOperation.Adopt(
+                        queue,
+                        random.nextBoolean() ? someReceipt().id() : recentId(),
+                        Bytes.utf8(messageKey(random.nextInt(MESSAGE_KEYS))),
+                        random.nextBoolean(),
+                        text("o", 20),
+                        text("a", 40),
+                        random.nextInt(2) * (now - 10));
+            case 8 -> storeOutcome();
+            default -> {
+                QueueSetting setting = oneOf(List.of(
+                        QueueSetting.OUTCOMES_MAX,
+                        QueueSetting.OUTCOME_TTL_MILLIS,
+                        QueueSetting.OUTCOME_BYTES_MAX,
+                        QueueSetting.FAIRNESS_IN_FLIGHT_MAX));
+                yield new QueueOperation.Configure(queue, ConfigureMode.EITHER, Map.of(setting, value(setting)));
+            }
+        };
+    }
+
+    private QueueOperation storeOutcome() {
+        return new QueueOperation.StoreOutcome(
+                QueueEngineFixture.name(),
+                Bytes.utf8(messageKey(random.nextInt(MESSAGE_KEYS))),
+                oneOf(List.of(QueueOutcomeStatus.values())),
+                random.nextInt(2) * recentId(),
+                random.nextInt(4),
+                now - 500,
+                random.nextInt(2) * (now - 400),
+                now + random.nextInt(-300, 50),
+                error(),
+                random.nextBoolean() ? List.of() : List.of(new QueueOperation.Header(Bytes.utf8("h"), text("v", 9))),
+                text("o", 20),
+                text("a", 40),
+                result());
+    }
+
+    /** The key with a number below {@link #MESSAGE_KEYS}. One has the maximum length. */
+    static String messageKey(int number) {
+        return number == 1 ? "m".repeat(QueueMessageExtension.KEY_BYTES_MAX) : "m" + number;
+    }
+
+    private <T> T oneOf(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    /** Often empty. */
+    private Bytes text(String letter, int lengthMax) {
+        return Bytes.utf8(letter.repeat((int) upTo(2, lengthMax)));
+    }
+
+    private Bytes result() {
+        return Bytes.utf8("r".repeat(length()));
+    }
+
+    /** An id near the last delivered one. */
+    private long recentId() {
+        return Math.max(0, highestId + random.nextInt(-15, 10));
+    }
+
+    private Operation generalOperation() {
         Bytes queue = QueueEngineFixture.name();
         int kind = random.nextInt(1_000);
         if (kind < 300) {
@@ -87,12 +175,7 @@ final class RandomQueueOperations {
             return new QueueOperation.Reject(queue, error(), receipts());
         }
         if (kind < 878) {
-            // The latest messages are the most likely to have a delay left.
-            return new QueueOperation.Promote(
-                    queue,
-                    ids().stream()
-                            .map(id -> random.nextBoolean() ? id : Math.max(0, published - id % 8))
-                            .toList());
+            return new QueueOperation.Promote(queue, ids());
         }
         if (kind < 890) {
             return new QueueOperation.Extend(queue, random.nextInt(1, 500), receipts());
@@ -170,6 +253,11 @@ final class RandomQueueOperations {
             case IN_FLIGHT_MAX -> random.nextInt(3) * 6L;
             case RATE_MAX -> random.nextInt(3) * 25L;
             case RATE_PERIOD_MILLIS -> random.nextInt(1, 600);
+            case FAIRNESS_IN_FLIGHT_MAX -> random.nextInt(4);
+            case JOB_HANDLER -> random.nextInt(4);
+            case OUTCOMES_MAX -> random.nextInt(5) * 12L;
+            case OUTCOME_TTL_MILLIS -> random.nextInt(3) * 400L;
+            case OUTCOME_BYTES_MAX -> oneOf(List.of(0L, 0L, 300L, 3_000L, 30_000L));
             case PAUSED -> random.nextInt(4) == 0 ? 1 : 0;
         };
     }
@@ -206,7 +294,25 @@ final class RandomQueueOperations {
         if (random.nextInt(10) == 0) {
             message.header("name", "v".repeat(random.nextInt(30))).header("other", "");
         }
+        if (random.nextInt(100) < fairnessKeyPercent) {
+            int tenant = random.nextInt(random.nextBoolean() ? 3 : 12);
+            message.fairnessKey(tenant == 11 ? "t".repeat(QueueMessageExtension.KEY_BYTES_MAX) : "t" + tenant);
+        }
+        if (random.nextInt(100) < messageKeyPercent) {
+            addMessageKey(message);
+        }
         return message.build();
+    }
+
+    private void addMessageKey(MessageBuilder message) {
+        boolean replaces = random.nextBoolean();
+        String key = messageKey(random.nextInt(replaces && random.nextBoolean() ? 8 : MESSAGE_KEYS));
+        message.messageKey(key).origin("o".repeat((int) upTo(2, 20)), random.nextBoolean());
+        if (replaces) {
+            message.replace(upTo(2, 150)).delay(upTo(2, 100));
+        } else if (random.nextBoolean()) {
+            message.dedup(key);
+        }
     }
 
     private int length() {
@@ -226,19 +332,30 @@ final class RandomQueueOperations {
     private List<Receipt> receipts() {
         List<Receipt> receipts = new ArrayList<>();
         for (int i = random.nextInt(1, 6); i > 0; i--) {
-            if (known.isEmpty() || random.nextInt(10) == 0) {
-                receipts.add(new Receipt(random.nextLong(published + 2), random.nextInt(3)));
-            } else {
-                receipts.add(known.remove(random.nextInt(known.size())));
-            }
+            receipts.add(takeReceipt());
         }
         return receipts;
+    }
+
+    /** Like {@link #someReceipt}, but the client forgets it. */
+    private Receipt takeReceipt() {
+        Receipt receipt = someReceipt();
+        known.remove(receipt);
+        return receipt;
+    }
+
+    private Receipt someReceipt() {
+        if (known.isEmpty() || random.nextInt(10) == 0) {
+            return new Receipt(recentId(), random.nextInt(3));
+        }
+        // The last receipts are the most likely to be valid.
+        return random.nextBoolean() ? known.getLast() : oneOf(known);
     }
 
     private List<Long> ids() {
         List<Long> ids = new ArrayList<>();
         for (int i = batchSize(8); i > 0; i--) {
-            ids.add(random.nextLong(published + 2));
+            ids.add(random.nextBoolean() ? recentId() : random.nextLong(published + 2));
         }
         return ids;
     }

@@ -3,11 +3,13 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** A message of the model, including dead letters. Confined to one test. */
+/** A message of the model, including dead letters and outcomes. Confined to one test. */
 final class ReferenceModelMessage {
     final long id;
     final QueueOperation.Message message;
@@ -28,9 +30,32 @@ final class ReferenceModelMessage {
     int delivery;
     int count;
     int lost;
-    long died;
+    long published;
+    long delivered;
+    long ended;
     int events;
-    int errorLength;
+    Bytes error = Bytes.EMPTY;
+
+    /** The payload, or the result of an outcome. */
+    Bytes content;
+
+    Bytes key;
+    Bytes origin;
+    boolean trusted;
+    Bytes annotation = Bytes.EMPTY;
+
+    /** An annotation that a delivery has cleared still takes its space. */
+    int storedAnnotationLength;
+
+    /** When the first of the messages that this one has replaced was published; 0 if it starts a series. */
+    long seriesStart;
+
+    boolean awaitsPredecessor;
+    boolean isCancelledLease;
+
+    /** Null unless it is an outcome. */
+    @Nullable
+    QueueOutcomeStatus status;
 
     @Nullable
     DeathReason reason;
@@ -41,6 +66,47 @@ final class ReferenceModelMessage {
         this.priority = priority;
         this.hasTtl = ttl > 0;
         this.ttlDeadline = hasTtl ? now + ttl : Long.MAX_VALUE;
+        this.published = now;
+        this.content = message.payload();
+        this.key = message.extension().key();
+        this.origin = message.extension().origin();
+        this.trusted = message.extension().trusted();
+    }
+
+    ReferenceModelMessage toOutcome(QueueOutcomeStatus endStatus, Bytes result, long now) {
+        ReferenceModelMessage outcome = new ReferenceModelMessage(id, message, priority, hasTtl ? 1 : 0, published);
+        outcome.state = QueueMessageState.DEAD;
+        outcome.status = endStatus;
+        outcome.content = result;
+        outcome.ended = now;
+        outcome.delivery = delivery;
+        outcome.delivered = delivered;
+        outcome.events = events;
+        outcome.error = error;
+        outcome.key = key;
+        outcome.origin = origin;
+        outcome.trusted = trusted;
+        outcome.annotate(annotation);
+        return outcome;
+    }
+
+    void annotate(Bytes value) {
+        annotation = value;
+        storedAnnotationLength = value.length();
+        seriesStart = 0;
+    }
+
+    boolean hasKey() {
+        return key.length() > 0;
+    }
+
+    Bytes fairnessKey() {
+        return message.extension().fairnessKey();
+    }
+
+    /** Whether it takes part in the order of an ordering key. */
+    boolean isInChain() {
+        return message.orderingKey().length() > 0 && !awaitsPredecessor;
     }
 
     void inItsPlace() {
@@ -61,22 +127,38 @@ final class ReferenceModelMessage {
     }
 
     String payload() {
-        return new String(message.payload().toArray(), StandardCharsets.ISO_8859_1);
+        return new String(content.toArray(), StandardCharsets.ISO_8859_1);
     }
 
     long bytes() {
         int headers = message.headers().stream()
                 .mapToInt(header -> 4 + header.name().length() + header.value().length())
                 .sum();
-        int key = message.orderingKey().length();
-        int length = message.payload().length();
+        int orderingKey = message.orderingKey().length();
+        int length = content.length();
         boolean large = length > 16 << 10;
         int block = 44
                 + (hasTtl ? 8 : 0)
-                + (key > 0 ? 2 + key : 0)
-                + (headers > 0 ? 4 + headers : 0)
-                + (events > 0 ? 28 + 13 * Math.min(8, events) + errorLength : 0)
+                + field(2, orderingKey)
+                + field(4, headers)
+                + extensionBytes()
+                + field(28, 13 * Math.min(8, events) + error.length())
                 + (large ? 8 : length);
         return SizeClasses.blockBytes(block) + (large ? LargeValueAllocator.bytes(length) : 0);
+    }
+
+    private int extensionBytes() {
+        return field(
+                3,
+                field(1, fairnessKey().length())
+                        + field(7, key.length())
+                        + field(2, origin.length())
+                        + (seriesStart == 0 ? 0 : 8)
+                        + field(4, storedAnnotationLength));
+    }
+
+    /** An empty field takes no space. */
+    private static int field(int fixedBytes, int length) {
+        return length == 0 ? 0 : fixedBytes + length;
     }
 }
