@@ -12,7 +12,8 @@ import java.util.Optional;
 /**
  * A command that one shard group sends to the leader of another. The sender has already authorized it. Immutable.
  *
- * @param route the path template of the REST route whose handler runs; empty for the command's own handler
+ * @param route the path template of the REST route whose handler runs; empty for the command's own handler, which
+ *     also runs for {@link #SERVER_ROUTE}
  * @param arguments encoded as in the protobuf API
  * @param isBinary whether the client's encoding has a type for bytes, on which the fields of a result depend
  * @param traceparent empty for none
@@ -32,6 +33,9 @@ public record RemoteCommand(
 
     /** The limit for the encoded result. */
     public static final int RESULT_BYTES_MAX = 4 << 20;
+
+    /** The route of a call of the server's own client. It matches no path template, so release 1.2 ignores it. */
+    public static final String SERVER_ROUTE = "server";
 
     /** Creates the command that executes a request, or a part of it, outside its idempotency session. */
     public static RemoteCommand of(PendingReply request, String route, Arguments arguments) {

@@ -96,6 +96,11 @@ public final class UnackedDeliveryTracker {
         return result[0];
     }
 
+    /** Whether a queue has a subscription. */
+    public boolean hasSubscription(byte[] queue) {
+        return queues.containsKey(Bytes.of(queue));
+    }
+
     /** The subscriptions to a queue, the oldest first. */
     public List<Holder> subscriptions(byte[] queue) {
         List<Holder> holders = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.CollectionVerb;
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.replication.log.LogCapacity;
@@ -47,6 +48,15 @@ final class WriteAdmissionControl {
 
     /** The memory of a message in addition to its encoded form: header, index slot, timers, rounding. */
     private static final int MESSAGE_OVERHEAD_BYTES = 80;
+
+    /** The same for a message with a message key or a fairness key, which have their own indexes. */
+    private static final int KEYED_MESSAGE_OVERHEAD_BYTES = 240;
+
+    /**
+     * A worker's report of this size needs no memory, so that jobs can end while the memory is full. A larger one holds
+     * a result until the ack, and may use the reserve.
+     */
+    private static final int SMALL_REPORT_BYTES_MAX = 16 << 10;
 
     /**
      * The maximum number of eviction rounds for a batch. A round can evict a key that the batch replaces, which
@@ -208,6 +218,9 @@ final class WriteAdmissionControl {
                 !isKeyWrite && ExtensionMemoryBudget.appliesTo(operation) && logCapacity() == LogCapacity.ENOUGH
                         ? budget.extensions().admitAndGetOverdraft(operation, node, evictor, access)
                         : 0;
+        if (EncodedOperation.type(operation) == OperationType.QUEUE_EXTEND) {
+            overdraft = budget.extensions().reserveBytes();
+        }
         if (!fits(neededBytes, isKeyWrite)) {
             neededBytes = Math.max(0, exactGrowth(operation, access));
             freeMemoryOrRefuse(
@@ -589,11 +602,13 @@ final class WriteAdmissionControl {
                     OperationType.QUEUE_ACK,
                     OperationType.QUEUE_NACK,
                     OperationType.QUEUE_REJECT,
-                    OperationType.QUEUE_EXTEND,
                     OperationType.QUEUE_REDRIVE,
                     OperationType.QUEUE_BEGIN_REDRIVE,
                     OperationType.QUEUE_END_REDRIVE,
                     OperationType.QUEUE_REMOVE,
+                    // The migration of jobs deletes more than these two store.
+                    OperationType.QUEUE_ADOPT,
+                    OperationType.QUEUE_STORE_OUTCOME,
                     OperationType.TOPIC_DELETE,
                     OperationType.TOPIC_GROUP_DELETE,
                     OperationType.TOPIC_GROUP_LEAVE,
@@ -626,9 +641,18 @@ final class WriteAdmissionControl {
                 baseBytes(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
             case OperationType.QUEUE_PUBLISH ->
                 EncodedOperation.valueLength(operation)
-                        + (long) QueueOperationCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
+                        + (long) QueueOperationCodec.messageCount(operation)
+                                * (isExtended(operation) ? KEYED_MESSAGE_OVERHEAD_BYTES : MESSAGE_OVERHEAD_BYTES);
+            case OperationType.QUEUE_EXTEND ->
+                isExtended(operation) && EncodedOperation.valueLength(operation) > SMALL_REPORT_BYTES_MAX
+                        ? baseBytes(operation)
+                        : 0;
             default -> needsNoMemory(type) ? 0 : baseBytes(operation);
         };
+    }
+
+    private static boolean isExtended(long operation) {
+        return EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED);
     }
 
     private static long baseBytes(long operation) {

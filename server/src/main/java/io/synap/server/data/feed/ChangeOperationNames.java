@@ -13,6 +13,7 @@ final class ChangeOperationNames {
     static final String DELETED = "del";
     static final String PERSISTED = "persist";
     static final String PROMOTED = "promoted";
+    static final String ANNOTATED = "annotated";
     static final String RENAMED = "renamed";
 
     private static final @Nullable String[] NAMES = names();
@@ -83,6 +84,8 @@ final class ChangeOperationNames {
         names[OperationType.QUEUE_BEGIN_REDRIVE] = "redrive_begun";
         names[OperationType.QUEUE_END_REDRIVE] = "redrive_ended";
         names[OperationType.QUEUE_REMOVE] = "removed";
+        names[OperationType.QUEUE_ADOPT] = "adopted";
+        names[OperationType.QUEUE_STORE_OUTCOME] = "outcome_stored";
     }
 
     private static void addRoomNames(@Nullable String[] names) {

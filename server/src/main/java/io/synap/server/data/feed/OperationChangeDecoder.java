@@ -206,6 +206,8 @@ final class OperationChangeDecoder implements ChangeHeader {
             }
             case OperationType.QUEUE_REDRIVE ->
                 QueueOperationCodec.promotes(operation) ? ChangeOperationNames.PROMOTED : ChangeOperationNames.of(type);
+            case OperationType.QUEUE_EXTEND ->
+                isExtended() ? ChangeOperationNames.ANNOTATED : ChangeOperationNames.of(type);
             case OperationType.ROOM_EXPIRE ->
                 event == KeyspaceEventType.PERSIST ? ChangeOperationNames.PERSISTED : ChangeOperationNames.of(type);
             case OperationType.ROOM_DELETE, OperationType.ROOM_LEFT ->
@@ -218,6 +220,11 @@ final class OperationChangeDecoder implements ChangeHeader {
             }
             default -> ChangeOperationNames.of(type);
         };
+    }
+
+    /** Whether an ack has a result, or an extend has an annotation. Either covers one message. */
+    private boolean isExtended() {
+        return EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED);
     }
 
     /** A deadline in the past deletes the key. */
@@ -266,7 +273,8 @@ final class OperationChangeDecoder implements ChangeHeader {
                     OperationType.SET_RANGE,
                     OperationType.TAKE -> storedValueOrSuperseded();
             case OperationType.QUEUE_PUBLISH -> new Detail.Count(QueueOperationCodec.messageCount(operation));
-            case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / ACK_ENTRY_BYTES);
+            case OperationType.QUEUE_ACK ->
+                new Detail.Count(isExtended() ? 1 : EncodedOperation.valueLength(operation) / ACK_ENTRY_BYTES);
             case OperationType.ROOM_APPEND -> new Detail.Count(eventCount());
             default -> {
                 // This range holds the consumer group operations, whose body starts with the group's name.

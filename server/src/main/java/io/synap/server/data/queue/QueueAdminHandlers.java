@@ -6,6 +6,7 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -15,12 +16,14 @@ import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.dispatch.RequestedCharts;
 import io.synap.server.core.metrics.ChartSubject;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
 import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that create, describe, list and delete queues. Confined to one event loop. */
@@ -63,8 +66,8 @@ final class QueueAdminHandlers {
         JsonObjectReader payload = call.payload();
         QueueFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(QueueFields.CONFIG, setting));
         JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
-        boolean created =
-                applySettings(settings, payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER);
+        ConfigureMode mode = payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER;
+        boolean created = applySettings(call, settings, mode);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         writeName(out, "queue", adapter.queue);
         out.name("created").flag(created).endObject();
@@ -82,7 +85,7 @@ final class QueueAdminHandlers {
 
     private void configure(CommandCall call, ConfigureMode mode) {
         adapter.readQueue(call);
-        boolean created = applySettings(call.payload(), mode);
+        boolean created = applySettings(call, call.payload(), mode);
         call.created(created);
         ResultEncoder out = call.out().beginObject();
         writeName(out, "name", adapter.queue);
@@ -91,10 +94,12 @@ final class QueueAdminHandlers {
     }
 
     /** Creates or updates the queue as the mode allows (EITHER allows both), and returns whether it was created. */
-    private boolean applySettings(JsonObjectReader settings, ConfigureMode mode) {
+    private boolean applySettings(CommandCall call, JsonObjectReader settings, ConfigureMode mode) {
         adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
-        OperationOutcome outcome =
-                adapter.queueService().configure(adapter.queue, mode, QueueSettingsJsonParser.read(settings));
+        Map<QueueSetting, Long> changes = QueueSettingsJsonParser.read(settings);
+        OperationOutcome outcome = call.identity().equals(ClientIdentity.SERVER)
+                ? adapter.queueService().configure(adapter.queue, mode, changes)
+                : adapter.queueService().configureForClient(adapter.queue, mode, changes);
         return OperationOutcomes.checked(outcome).number() == 1;
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.command.CommonCommandFields;
@@ -22,6 +23,7 @@ import io.synap.server.data.completion.RedriveStartListener;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ final class QueueDeadLetterHandlers {
     private final QueueMessageJsonWriter json;
     private final RedriveStartListener redriveListener;
     private final NativeByteString messageIdText = new NativeByteString();
+    private final NativeByteString messageKey = new NativeByteString();
     private final NativeByteString errorFilter = new NativeByteString();
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
     private final Consumer<DeliveryReceiptParser> addId;
@@ -58,11 +61,12 @@ final class QueueDeadLetterHandlers {
     void register(CommandRegistry registry) {
         registry.add(QueueDescriptors.DEAD, this::listDeadLetters)
                 .add(QueueDescriptors.MESSAGES, this::listMessages)
-                .add(QueueDescriptors.DEADGET, call -> show(call, /* onlyDead= */ true))
+                .add(QueueDescriptors.DEADGET, call -> showById(call, /* onlyDead= */ true))
                 .add(QueueDescriptors.REDRIVE, this::redrive)
                 .add(QueueDescriptors.REDRIVESTATE, this::redriveState)
                 .add(QueueDescriptors.REDRIVESTOP, this::stopRedrive)
-                .add(QueueDescriptors.PEEK, call -> show(call, /* onlyDead= */ false))
+                .add(QueueDescriptors.PEEK, this::peek)
+                .add(QueueDescriptors.PEEK_BY_KEY_ROUTE, this::showByKey)
                 .add(QueueDescriptors.REMOVE, this::remove)
                 .add(QueueDescriptors.PROMOTE, this::promote)
                 .add(QueueDescriptors.REMOVE_DEAD_ROUTE, this::removeDeadLetter);
@@ -95,23 +99,46 @@ final class QueueDeadLetterHandlers {
         call.defer(pageWriter);
     }
 
-    /** Writes a message with its payload and its history. */
-    private void show(CommandCall call, boolean onlyDead) {
+    private void peek(CommandCall call) {
+        if (!call.arguments().has(QueueFields.MESSAGE_KEY)) {
+            showById(call, /* onlyDead= */ false);
+            return;
+        }
+        call.payload().refuseBoth(QueueFields.MESSAGE_ID, QueueFields.MESSAGE_KEY);
+        showByKey(call);
+    }
+
+    private void showById(CommandCall call, boolean onlyDead) {
         adapter.readQueue(call);
-        QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
-                call.arguments().textOrNull(QueueFields.RESPONSE_PAYLOAD_FORMAT), QueuePayloadJsonCodec.Form.TEXT);
         // Read the message ID from the second path variable, or from either field.
         call.name(1, messageIdText, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
+        long id = receipt.parse(messageIdText).id();
+        show(call, queue -> queue.find(id), onlyDead);
+    }
+
+    private void showByKey(CommandCall call) {
+        adapter.readQueue(call);
+        call.name(1, messageKey, QueueFields.MESSAGE_KEY.name());
+        QueueMessageField.MESSAGE_KEY.check(messageKey.length());
+        show(call, queue -> queue.findByKey(messageKey.address(), messageKey.length()), /* onlyDead= */ false);
+    }
+
+    /** Writes a message with its payload and its history. An outcome is no message, so it is not found. */
+    private void show(CommandCall call, ToLongFunction<Queue> lookup, boolean onlyDead) {
+        QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
+                call.arguments().textOrNull(QueueFields.RESPONSE_PAYLOAD_FORMAT), QueuePayloadJsonCodec.Form.TEXT);
         QueueMessageCopyBuffer copies = adapter.receiver().messages();
-        if (!adapter.queueService()
-                        .visitMessage(
-                                adapter.queue, receipt.parse(messageIdText).id(), copies)
-                || (onlyDead && QueueMessageBlock.state(copies.message(0)) != QueueMessageState.DEAD)) {
-            copies.clear();
-            throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
-        }
+        adapter.queueService().withLockedQueue(adapter.queue, queue -> {
+            long message = lookup.applyAsLong(queue);
+            if (message == 0
+                    || QueueMessageBlock.isOutcome(message)
+                    || (onlyDead && QueueMessageBlock.state(message) != QueueMessageState.DEAD)) {
+                throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
+            }
+            copies.withWaitingReasons(queue, copies).value(message);
+        });
         ResultEncoder out = call.out().beginObject();
-        json.writeSummary(out, copies.message(0));
+        json.writeSummary(out, copies, 0);
         json.writePayload(out, copies, 0, form);
         json.writeHistory(out, copies.message(0));
         out.endObject();

@@ -115,6 +115,10 @@ public final class QueueDescriptors {
             .withSummary("List queues with their statistics in pages.")
             .returns(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
 
+    static final CommandRoute PEEK_BY_KEY_ROUTE = CommandRoute.get("/api/v1/queues/{queue}/message-keys/{message_key}")
+            .withSummary("Return the newest message with a message key without receiving it.")
+            .query(optional(RESPONSE_PAYLOAD_FORMAT));
+
     static final CommandRoute PURGE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters")
             .withSummary("Remove all dead letters.")
             .query(FieldSchema.NONE);
@@ -249,11 +253,15 @@ public final class QueueDescriptors {
                     .requestBody(RECEIPTS, LEASE)
                     .returns(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
-            .takes(MESSAGE_ID, optional(RESPONSE_PAYLOAD_FORMAT))
+            .takes(optional(
+                    MESSAGE_ID,
+                    QueueFields.MESSAGE_KEY.about("Return the newest message with this key, instead of message_id."),
+                    RESPONSE_PAYLOAD_FORMAT))
             .returns(QueueFields.STORED_MESSAGE)
             .route(CommandRoute.get("/api/v1/queues/{queue}/messages/{id}")
                     .withSummary("Return a message in any state without receiving it.")
-                    .query(optional(RESPONSE_PAYLOAD_FORMAT)));
+                    .query(optional(RESPONSE_PAYLOAD_FORMAT)))
+            .route(PEEK_BY_KEY_ROUTE);
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
             .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
             .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)

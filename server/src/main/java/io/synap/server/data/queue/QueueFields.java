@@ -20,8 +20,10 @@ import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
+import java.util.stream.Stream;
 
 /**
  * The request and response fields of the queue commands. A {@code superseded} field still works, but the canonical API
@@ -58,6 +60,17 @@ final class QueueFields {
     static final Field ORDERING_KEY = string(
                     "ordering_key", "Of the messages with the same key, only the oldest can be received.")
             .range(1, 256);
+    static final Field MESSAGE_KEY = string(
+                    "message_key", "Identifies the message. While the queue has it, a second one is not published.")
+            .range(1, QueueMessageExtension.KEY_BYTES_MAX);
+    static final Field REPLACE =
+            flag("replace", "Replace the waiting message with this message_key, and restart the delay.");
+    static final Field DELAY_MS_MAX = integer(
+                    "delay_ms_max", "With replace, the longest total delay since the first of the replaced messages.")
+            .range(1, QueueSetting.MILLIS_MAX);
+    static final Field FAIRNESS_KEY = string(
+                    "fairness_key", "The group of the message, such as a tenant. Within a priority, groups take turns.")
+            .range(1, QueueMessageExtension.KEY_BYTES_MAX);
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
     static final Field RECEIVE_COUNT_MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
             .atLeast(1);
@@ -113,6 +126,20 @@ final class QueueFields {
             "The maximum number of deliveries to all consumers in any window of rate_period_ms; 0 for no limit.");
     static final Field RATE_PERIOD_MS =
             setting(QueueSetting.RATE_PERIOD_MILLIS, "rate_period_ms", "The period of rate_max; 1000 by default.");
+    static final Field FAIRNESS_IN_FLIGHT_MAX = setting(
+            QueueSetting.FAIRNESS_IN_FLIGHT_MAX,
+            "fairness_in_flight_max",
+            "The maximum number of unacknowledged messages with the same fairness_key; 0 for no limit.");
+    /** The choices are in the order of the setting's values, which start at 1. */
+    static final Field JOB_HANDLER = string("job_handler", "What runs the queue's jobs. Only the server changes it.")
+            .oneOf("worker", "webhook", "builtin");
+
+    static final Field OUTCOMES_MAX =
+            integer("outcomes_max", "The number of ended jobs that the queue keeps. Only the server changes it.");
+    static final Field OUTCOME_TTL_MS =
+            integer("outcome_ttl_ms", "How long the queue keeps an ended job. Only the server changes it.");
+    static final Field OUTCOME_BYTES_MAX =
+            integer("outcome_bytes_max", "The maximum size of the ended jobs. Only the server changes it.");
     static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
     static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
     static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
@@ -128,7 +155,7 @@ final class QueueFields {
             STRING,
             "The ids of dead letters, instead of ids. A message in another state stays, and is reported as not found.");
     static final Field STATE = string(
-                    "state", "The message state; waiting means blocked by an older message with the same ordering key.")
+                    "state", "The message state; waiting means blocked by an older message with the same key.")
             .oneOf("ready", "delayed", "waiting", "leased", "dead");
     static final Field STATE_FILTER = STATE.about("List only the messages in this state; by default all but the dead.");
     static final Field RELEASE = DeliveryFields.RELEASE.about(
@@ -150,6 +177,11 @@ final class QueueFields {
     private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The time at which the message expires.");
     private static final Field HEADERS_BASE64 =
             array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
+    private static final Field TRUSTED = flag("trusted", "Present if the server itself has published the message.");
+    private static final Field WAITING_REASON = string("waiting_reason", "Why the message has not been delivered yet.")
+            .oneOf(Stream.of(QueueWaitingReason.values())
+                    .map(QueueWaitingReason::text)
+                    .toArray(String[]::new));
     static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");
     private static final Field CONSUMERS =
             integer("consumers", "The number of consumers that have messages in flight.");
@@ -180,7 +212,11 @@ final class QueueFields {
                     TTL_MS,
                     MAX_DELIVERIES,
                     DEDUP_ID,
-                    ORDERING_KEY));
+                    ORDERING_KEY,
+                    MESSAGE_KEY,
+                    REPLACE,
+                    DELAY_MS_MAX,
+                    FAIRNESS_KEY));
     static final Field MESSAGES = array(
             "messages",
             NEW_MESSAGE,
@@ -207,7 +243,9 @@ final class QueueFields {
             PAUSED,
             IN_FLIGHT_MAX,
             RATE_MAX,
-            RATE_PERIOD_MS);
+            RATE_PERIOD_MS,
+            FAIRNESS_IN_FLIGHT_MAX,
+            optional(JOB_HANDLER, OUTCOMES_MAX, OUTCOME_TTL_MS, OUTCOME_BYTES_MAX));
     static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
     static final FieldSchema ALL_SETTINGS = optional(QUEUE_SETTINGS, COMPATIBLE_SETTINGS);
     static final Field CONFIG = field("config", ALL_SETTINGS, "The settings, in an object of their own.");
@@ -222,7 +260,8 @@ final class QueueFields {
             MESSAGE_ID,
             flag(
                     "duplicate",
-                    "Whether the dedup_id was already used. If so, message_id identifies the original message."));
+                    "Whether the dedup_id or message_key was known. If so, message_id identifies the original."),
+            optional(flag("replaced", "Present if the message has replaced a waiting one.")));
     static final Field PUBLISHED_MESSAGES = array("messages", PUBLISHED_MESSAGE, "One item for each message.");
     static final FieldSchema RECEIVED_MESSAGE = type(
             "ReceivedMessage",
@@ -237,7 +276,7 @@ final class QueueFields {
             MAX_RETRIES,
             PUBLISHED_MS,
             LEASE_DEADLINE_MS,
-            optional(EXPIRES_AT_MS, DEDUP_ID, ORDERING_KEY),
+            optional(EXPIRES_AT_MS, DEDUP_ID, ORDERING_KEY, MESSAGE_KEY, FAIRNESS_KEY, TRUSTED),
             HEADERS,
             optional(HEADERS_BASE64));
     private static final FieldSchema MESSAGE_HISTORY = type(
@@ -250,6 +289,7 @@ final class QueueFields {
             MESSAGE_ID,
             optional(
                     STATE,
+                    WAITING_REASON,
                     DeliveryFields.DEATH_REASON,
                     CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
@@ -263,6 +303,9 @@ final class QueueFields {
                     integer("due_ms", "The time at which the delay of a delayed or waiting message ends."),
                     EXPIRES_AT_MS,
                     ORDERING_KEY,
+                    MESSAGE_KEY,
+                    FAIRNESS_KEY,
+                    TRUSTED,
                     integer("deaths", "The number of times the message was dead-lettered."),
                     integer("first_died_ms", "When the message was first dead-lettered."),
                     integer("last_died_ms", "When the message was last dead-lettered."),
@@ -291,9 +334,10 @@ final class QueueFields {
             CONSUMERS,
             READY,
             DeliveryFields.DELAYED,
-            integer("waiting", "The number of messages blocked by an older message with the same ordering key."),
+            integer("waiting", "The number of messages blocked by an older message with the same key."),
             IN_FLIGHT,
             DeliveryFields.DEAD_LETTERS,
+            optional(integer("outcomes", "The number of ended jobs that the queue of a job type keeps.")),
             integer("bytes", "The size of the messages."),
             OLDEST_READY_AGE_MS,
             array("ready_by_priority", INTEGER, "The number of ready messages for each priority from 0 to 9."),

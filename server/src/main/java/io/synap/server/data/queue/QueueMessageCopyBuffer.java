@@ -2,6 +2,7 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
+import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.NativeBuffer;
@@ -28,6 +29,7 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
     private final NativeBuffer buffer = new NativeBuffer(8 * 1024);
     private long[] offsets = new long[32];
     private @Nullable LargeValueHandle[] largePayloads = new LargeValueHandle[32];
+    private @Nullable QueueWaitingReason[] waitingReasons = new QueueWaitingReason[32];
     private int count;
     private long usedBytes;
     private long payloadBytes;
@@ -75,6 +77,24 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
     }
 
     /**
+     * Returns a sink that also notes why each message waits; see {@link #waitingReason}.
+     *
+     * @param copier this buffer, or {@link #withPreviews}
+     */
+    OperationResultSink withWaitingReasons(Queue lockedQueue, OperationResultSink copier) {
+        return message -> {
+            copier.value(message);
+            waitingReasons[count - 1] = QueueWaitingReason.of(lockedQueue, message, queueService.access());
+        };
+    }
+
+    /** Null if the message does not wait, or was not copied by {@link #withWaitingReasons}. */
+    @Nullable
+    QueueWaitingReason waitingReason(int index) {
+        return waitingReasons[index];
+    }
+
+    /**
      * Returns the length of the preview at {@link QueueMessageBlock#payload}, for a copy made by {@link #withPreviews}.
      */
     public static int previewLength(long copy) {
@@ -86,11 +106,13 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
         if (count == offsets.length) {
             offsets = Arrays.copyOf(offsets, 2 * count);
             largePayloads = Arrays.copyOf(largePayloads, 2 * count);
+            waitingReasons = Arrays.copyOf(waitingReasons, 2 * count);
         }
         // The payload is the last part of the block, so its offset is the length of all other parts.
         long length = QueueMessageBlock.payload(message) - message + payloadLength;
         long base = buffer.ensureCapacity(usedBytes + length, usedBytes);
         RawMemory.copy(message, base + usedBytes, length);
+        waitingReasons[count] = null;
         offsets[count++] = usedBytes;
         usedBytes += length;
     }

@@ -1,13 +1,16 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageExtensionSection;
 import io.synap.protocol.command.Field;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperationCodec;
 import java.util.List;
 
 /**
- * The optional fields of a published message, in the order of their flags in {@link QueueOperationCodec}. JSON, the Redis protocol
- * and the operation log read and write them by this table.
+ * The optional fields that a client can give a published message. JSON, the Redis protocol and the operation log read
+ * and write them by this table. Those with a flag in {@link QueueOperationCodec} come first, in the order of their
+ * flags. The others are part of the {@link QueueMessageExtension}, and their flags follow in the second byte.
  */
 public enum QueueMessageField {
     PRIORITY(QueueFields.PRIORITY, "PRIORITY", QueueOperationCodec.HAS_PRIORITY, Encoding.BYTE),
@@ -15,10 +18,20 @@ public enum QueueMessageField {
     TTL(QueueFields.TTL_MS, "TTL", QueueOperationCodec.HAS_TTL, Encoding.LONG),
     MAX_DELIVERIES(QueueFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueOperationCodec.HAS_MAX_DELIVERIES, Encoding.INT),
     DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueOperationCodec.HAS_DEDUP_ID, Encoding.TEXT),
-    ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueOperationCodec.HAS_ORDERING_KEY, Encoding.TEXT);
+    ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueOperationCodec.HAS_ORDERING_KEY, Encoding.TEXT),
+    MESSAGE_KEY(QueueFields.MESSAGE_KEY, "MESSAGEKEY", QueueMessageExtension.HAS_KEY << Byte.SIZE, Encoding.TEXT),
+    FAIRNESS_KEY(
+            QueueFields.FAIRNESS_KEY,
+            "FAIRNESSKEY",
+            QueueMessageExtension.HAS_FAIRNESS_KEY << Byte.SIZE,
+            Encoding.TEXT),
+    DELAY_MAX(QueueFields.DELAY_MS_MAX, "DELAYMAX", QueueMessageExtension.HAS_DELAY_MAX << Byte.SIZE, Encoding.LONG),
+    REPLACE(QueueFields.REPLACE, "REPLACE", QueueMessageExtension.REPLACES << Byte.SIZE, Encoding.FLAG);
 
-    /** A field's {@link QueueOperationCodec} encoding. */
+    /** A field's encoding in the operation. */
     enum Encoding {
+        /** Only its flag. As a number, it is 0 or 1. */
+        FLAG,
         BYTE,
         INT,
         LONG,
@@ -31,8 +44,12 @@ public enum QueueMessageField {
     }
 
     public static final List<QueueMessageField> ALL = List.of(values());
-    /** The number of text fields that {@link #visitTexts} visits. */
-    public static final int STORED_TEXTS = 1;
+
+    /** The flags of the fields that precede the extension. */
+    static final int BASIC_FLAGS = 0xFF;
+
+    /** The upper bound of {@link #index}. */
+    static final int INDEX_COUNT = Short.SIZE;
 
     private final String jsonName;
     private final String option;
@@ -56,6 +73,19 @@ public enum QueueMessageField {
                 ORDERING_KEY.jsonName,
                 QueueMessageBlock.orderingKey(message),
                 QueueMessageBlock.orderingKeyLength(message));
+        visitExtensionTexts(message, visitor);
+    }
+
+    /** Like {@link #visitTexts}, but only the message key and the fairness key. */
+    static void visitExtensionTexts(long message, TextVisitor visitor) {
+        visitor.text(
+                MESSAGE_KEY.jsonName,
+                QueueMessageExtensionSection.key(message),
+                QueueMessageExtensionSection.keyLength(message));
+        visitor.text(
+                FAIRNESS_KEY.jsonName,
+                QueueMessageExtensionSection.fairnessKey(message),
+                QueueMessageExtensionSection.fairnessKeyLength(message));
     }
 
     public String jsonName() {
@@ -69,6 +99,10 @@ public enum QueueMessageField {
 
     public boolean isText() {
         return encoding == Encoding.TEXT;
+    }
+
+    boolean isFlag() {
+        return encoding == Encoding.FLAG;
     }
 
     /** Returns the bit position of the field's flag, for use as an array index. */

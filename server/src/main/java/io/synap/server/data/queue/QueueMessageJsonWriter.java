@@ -2,6 +2,7 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageExtensionSection;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.core.node.ShardAccessor;
@@ -91,9 +92,14 @@ final class QueueMessageJsonWriter {
     }
 
     /** Writes a message in any state without its payload. */
-    void writeSummary(ResultEncoder out, long message) {
+    void writeSummary(ResultEncoder out, QueueMessageCopyBuffer messages, int index) {
+        long message = messages.message(index);
         out.name("message_id").text(id(message));
         out.name("state").text(state(QueueMessageBlock.state(message)));
+        QueueWaitingReason waitingReason = messages.waitingReason(index);
+        if (waitingReason != null) {
+            out.name("waiting_reason").text(waitingReason.text());
+        }
         out.name("priority").number(QueueMessageBlock.priority(message));
         out.name("payload_length").number(QueueMessageBlock.payloadLength(message));
         out.name("delivery_count").number(QueueMessageBlock.deliveryCount(message));
@@ -156,6 +162,9 @@ final class QueueMessageJsonWriter {
             out.name("expires_at_ms").number(access.toWall(expires));
         }
         QueueMessageField.visitTexts(message, (name, address, length) -> writeText(out, name, address, length));
+        if (QueueMessageExtensionSection.isTrusted(message)) {
+            out.name("trusted").flag(true);
+        }
         writeHeaders(out, message);
     }
 

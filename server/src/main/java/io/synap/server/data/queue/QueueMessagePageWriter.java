@@ -59,7 +59,7 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
         for (int i = 0; i < copyBuffer.count(); i++) {
             if (filter.test(copyBuffer.message(i))) {
                 out.beginObject();
-                json.writeSummary(out, copyBuffer.message(i));
+                json.writeSummary(out, copyBuffer, i);
                 if (previews) {
                     QueueMessageJsonWriter.writePreview(out, copyBuffer.message(i));
                 }

@@ -1,5 +1,6 @@
 package io.synap.server.data.queue;
 
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.memory.NativeRange;
 import java.util.function.LongBinaryOperator;
@@ -27,7 +28,10 @@ public final class QueueMessagePager {
                 buffer);
     }
 
-    /** Like {@link #deadLetters}, but for the other states. It may skip messages that do not have the wanted one. */
+    /**
+     * Like {@link #deadLetters}, but for the other states, and with their waiting reasons. It may skip messages that do
+     * not have the wanted state.
+     */
     public static long messages(
             QueueService queueService,
             NativeRange queue,
@@ -35,11 +39,15 @@ public final class QueueMessagePager {
             long cursor,
             int countMax,
             QueueMessageCopyBuffer buffer) {
-        return read(
-                (from, count) -> queueService.visitMessages(queue, wanted, from, (int) count, buffer.withPreviews()),
-                cursor,
-                countMax,
-                buffer);
+        LongBinaryOperator step = (from, count) -> {
+            long[] next = new long[1];
+            queueService.withLockedQueue(queue, locked -> {
+                OperationResultSink sink = buffer.withWaitingReasons(locked, buffer.withPreviews());
+                next[0] = locked.scanMessages(wanted, from, (int) count, sink);
+            });
+            return next[0];
+        };
+        return read(step, cursor, countMax, buffer);
     }
 
     private static long read(LongBinaryOperator step, long cursor, int countMax, QueueMessageCopyBuffer buffer) {

@@ -78,8 +78,11 @@ final class QueuePublishHandlers {
                 .name("message_id")
                 .text(Long.toString(QueueService.messageId(outcome, item)))
                 .name("duplicate")
-                .flag(QueueService.isDuplicate(outcome, item))
-                .endObject();
+                .flag(QueueService.isDuplicate(outcome, item));
+        if (QueueService.isReplacement(outcome, item)) {
+            out.name("replaced").flag(true);
+        }
+        out.endObject();
     }
 
     /**
@@ -118,6 +121,8 @@ final class QueuePublishHandlers {
             NativeByteString text = texts.computeIfAbsent(field, key -> new NativeByteString());
             message.text(field.jsonName(), text);
             options.set(field, text);
+        } else if (field.isFlag()) {
+            options.set(field, message.flag(field.jsonName()) ? 1 : 0);
         } else {
             options.set(field, message.integer(field.jsonName()));
         }

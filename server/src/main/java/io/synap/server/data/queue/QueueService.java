@@ -6,18 +6,17 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
-import io.synap.engine.queue.QueueMessageState;
+import io.synap.engine.queue.QueuePublishResult;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
+import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperationCodec;
@@ -43,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * {@link ShardAccessor}, which locks the queue's shard and appends to the operation log. The rules for ordering, leases
  * and dead letters are in the engine, because replay must repeat them.
  *
- * <p>A published message is ready, delayed, or waiting behind an older one with the same ordering key. {@link #receive}
+ * <p>A published message is ready, delayed, or waiting behind an older one with the same key. {@link #receive}
  * leases it to a consumer. An ack removes it, a nack or an expired lease requeues it, and a reject or too many failed
  * deliveries dead-letter it. A redrive requeues dead letters.
  *
@@ -65,6 +64,7 @@ import org.jspecify.annotations.Nullable;
 public final class QueueService {
     private final ShardAccessor access;
     private final QueueLimits limits;
+    private final TrackedQueueWriter trackedWriter;
     private final OperationWriter writer = new OperationWriter();
     /** The number of messages in the operation that is being built. */
     private int messageCount;
@@ -77,6 +77,7 @@ public final class QueueService {
     public QueueService(ShardAccessor access, QueueLimits limits) {
         this.access = access;
         this.limits = limits;
+        this.trackedWriter = new TrackedQueueWriter(access);
     }
 
     public ShardAccessor access() {
@@ -104,6 +105,21 @@ public final class QueueService {
             outcome = createOrUpdate(queue, exists(queue) ? ConfigureMode.UPDATE : ConfigureMode.CREATE, changes);
         } while (outcome.rejection() == ErrorCode.QUEUE_EXISTS || outcome.rejection() == ErrorCode.QUEUE_NOT_FOUND);
         return outcome;
+    }
+
+    /**
+     * Like {@link #configure}, for a client's request.
+     *
+     * @throws SynapException NO_PERMISSION if it would change a setting that belongs to the server
+     */
+    OperationOutcome configureForClient(NativeRange queue, ConfigureMode mode, Map<QueueSetting, Long> changes) {
+        Map<QueueSetting, Long> allowed;
+        try {
+            allowed = QueueSettingGuard.allowedChanges(openQueue(queue), changes);
+        } finally {
+            access.close();
+        }
+        return configure(queue, mode, allowed);
     }
 
     /** A queue that drops or expires messages keeps the default limit, because they would fill the memory otherwise. */
@@ -222,15 +238,17 @@ public final class QueueService {
 
     /** The ID of a published message; for a duplicate, the ID of the earlier message. */
     public static long messageId(OperationOutcome outcome, int item) {
-        return Math.abs(outcome.itemNumber(item));
+        return QueuePublishResult.messageId(outcome.itemNumber(item));
     }
 
-    /**
-     * Whether a message was dropped because its deduplication ID had already been seen. The outcome encodes this as a
-     * negated message ID.
-     */
+    /** Whether a message was dropped because its message key or its deduplication ID was known. */
     public static boolean isDuplicate(OperationOutcome outcome, int item) {
-        return outcome.itemNumber(item) < 0;
+        return QueuePublishResult.isDuplicate(outcome.itemNumber(item));
+    }
+
+    /** Whether a message has replaced the waiting message of its key. */
+    public static boolean isReplacement(OperationOutcome outcome, int item) {
+        return QueuePublishResult.isReplacement(outcome.itemNumber(item));
     }
 
     /**
@@ -383,40 +401,15 @@ public final class QueueService {
      * unacknowledged deliveries. Item errors: MESSAGE_NOT_FOUND, LEASE_LOST.
      */
     public OperationOutcome executeBatch() {
-        long operation = writer.end();
-        byte type = EncodedOperation.type(operation);
-        // Note the subscriptions' deliveries before the write, because a requeued message can be redelivered before the
-        // outcome is processed. The result is null if the queue has no subscription.
-        var trackedDeliveries = access.deliveries()
-                .checkpoint(EncodedOperation.keyAddress(operation), EncodedOperation.keyLength(operation));
-        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
-        if (trackedDeliveries == null) {
-            return outcome;
-        }
-        if (type == OperationType.QUEUE_EXTEND) {
-            // The value of an extend operation starts with the lease duration; see beginExtend.
-            long deadline = access.now() + RawMemory.getLong(EncodedOperation.valueAddress(operation));
-            long[] ids = succeededIds(outcome);
-            access.onCommit(() -> trackedDeliveries.onLeasesExtended(ids, deadline));
-        } else if (type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
-            // The cached outcome of a deduplicated retry is skipped, because other consumers may have leased those
-            // messages since.
-            long[] ids = succeededIds(outcome);
-            access.onCommit(() -> trackedDeliveries.removeSettled(ids));
-        }
-        return outcome;
+        return trackedWriter.write(writer.end());
     }
 
-    /** The message IDs of the items that have no error. */
-    private static long[] succeededIds(OperationOutcome outcome) {
-        long[] ids = new long[outcome.count()];
-        int count = 0;
-        for (int i = 0; i < ids.length; i++) {
-            if (outcome.itemError(i) == null) {
-                ids[count++] = outcome.itemNumber(i);
-            }
-        }
-        return count == ids.length ? ids : Arrays.copyOf(ids, count);
+    /**
+     * Like {@link #executeBatch}, for an operation that only the server's own code builds: one that completes,
+     * annotates or adopts a message, or stores an outcome. The caller has validated it.
+     */
+    public OperationOutcome execute(QueueOperation operation) {
+        return trackedWriter.write(QueueOperationCodec.write(operation, writer));
     }
 
     /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #executeBatch} follow. */
@@ -494,10 +487,8 @@ public final class QueueService {
      * @throws SynapException QUEUE_NOT_FOUND
      */
     public void withLockedQueue(NativeRange name, QueueReadCallback reader) {
-        Shard lockedShard = access.open(name.address(), name.length());
-        shard = lockedShard.index();
+        Queue queue = openQueue(name);
         try {
-            Queue queue = lockedShard.queues().find(name.address(), name.length());
             if (queue == null) {
                 throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
             }
@@ -508,9 +499,10 @@ public final class QueueService {
     }
 
     /** Locks the shard of a queue, and returns the queue or null. {@link ShardAccessor#close} must follow. */
-    @Nullable
-    Queue openQueue(NativeRange name) {
-        return access.open(name.address(), name.length()).queues().find(name.address(), name.length());
+    public @Nullable Queue openQueue(NativeRange name) {
+        Shard lockedShard = access.open(name.address(), name.length());
+        shard = lockedShard.index();
+        return lockedShard.queues().find(name.address(), name.length());
     }
 
     public boolean exists(NativeRange queue) {
@@ -559,15 +551,6 @@ public final class QueueService {
         checkCount(countMax);
         long[] nextCursor = new long[1];
         withLockedQueue(name, queue -> nextCursor[0] = queue.scanDeadLetters(cursor, countMax, sink));
-        return nextCursor[0];
-    }
-
-    /** Like {@link #visitDeadLetters}, but for the other states; see {@link Queue#scanMessages}. */
-    public long visitMessages(
-            NativeRange name, @Nullable QueueMessageState wanted, long cursor, int countMax, OperationResultSink sink) {
-        checkCount(countMax);
-        long[] nextCursor = new long[1];
-        withLockedQueue(name, queue -> nextCursor[0] = queue.scanMessages(wanted, cursor, countMax, sink));
         return nextCursor[0];
     }
 

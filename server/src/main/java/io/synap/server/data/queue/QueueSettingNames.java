@@ -36,6 +36,11 @@ public final class QueueSettingNames {
             case IN_FLIGHT_MAX -> QueueFields.IN_FLIGHT_MAX.name();
             case RATE_MAX -> QueueFields.RATE_MAX.name();
             case RATE_PERIOD_MILLIS -> QueueFields.RATE_PERIOD_MS.name();
+            case FAIRNESS_IN_FLIGHT_MAX -> QueueFields.FAIRNESS_IN_FLIGHT_MAX.name();
+            case JOB_HANDLER -> QueueFields.JOB_HANDLER.name();
+            case OUTCOMES_MAX -> QueueFields.OUTCOMES_MAX.name();
+            case OUTCOME_TTL_MILLIS -> QueueFields.OUTCOME_TTL_MS.name();
+            case OUTCOME_BYTES_MAX -> QueueFields.OUTCOME_BYTES_MAX.name();
         };
     }
 
@@ -66,6 +71,20 @@ public final class QueueSettingNames {
     /** The name of a value of {@link QueueSetting#OVERFLOW}. */
     public static String overflow(long value) {
         return value == 0 ? REJECT : DROP_OLDEST;
+    }
+
+    /** Parses a value of {@link QueueSetting#JOB_HANDLER}. */
+    static long jobHandler(String text) {
+        int index = QueueFields.JOB_HANDLER.choices().indexOf(text);
+        if (index < 0) {
+            throw invalid("'job_handler' must be worker, webhook or builtin");
+        }
+        return index + 1L;
+    }
+
+    /** The name of a value of {@link QueueSetting#JOB_HANDLER} other than 0. */
+    static String jobHandler(long value) {
+        return QueueFields.JOB_HANDLER.choices().get((int) value - 1);
     }
 
     private static SynapException invalid(String message) {

@@ -27,6 +27,7 @@ final class QueueSettingsJsonParser {
     private static long value(JsonObjectReader fields, QueueSetting setting, String name) {
         return switch (setting) {
             case OVERFLOW -> QueueSettingNames.overflow(fields.text(name));
+            case JOB_HANDLER -> QueueSettingNames.jobHandler(fields.text(name));
             case PAUSED -> fields.flag(name) ? 1 : 0;
             default -> fields.integer(name);
         };

@@ -27,6 +27,7 @@ public final class QueueStatsSnapshot {
     private final long[] countsByState = new long[QueueMessageState.values().length];
     private final long[] readyByPriority = new long[PRIORITIES];
     private final long bytes;
+    private final long outcomes;
     private final long oldestReadyMillis;
     private final int consumers;
     private final RedriveStatus redrive;
@@ -49,6 +50,7 @@ public final class QueueStatsSnapshot {
             readyByPriority[priority] = queue.readyCount(priority);
         }
         bytes = queue.bytes();
+        outcomes = queue.outcomeCount();
         oldestReadyMillis = queue.oldestReadyMillis();
         consumers = queue.consumersInFlight();
         redrive = queue.redriveStatus();
@@ -154,15 +156,19 @@ public final class QueueStatsSnapshot {
         return oldestReadyMillis == 0 ? 0 : Math.max(0, now - oldestReadyMillis);
     }
 
-    /** The settings by their JSON names. */
+    /** The settings by their JSON names. Those that belong to the server are omitted unless it has set them. */
     public Map<String, Object> settings() {
         Map<String, Object> fields = new LinkedHashMap<>();
         for (QueueSetting setting : QueueSetting.values()) {
             long value = setting(setting);
+            if (value == 0 && QueueSettingGuard.belongsToServer(setting)) {
+                continue;
+            }
             fields.put(
                     QueueSettingNames.of(setting),
                     switch (setting) {
                         case OVERFLOW -> QueueSettingNames.overflow(value);
+                        case JOB_HANDLER -> QueueSettingNames.jobHandler(value);
                         case PAUSED -> value != 0;
                         default -> value;
                     });
@@ -187,6 +193,9 @@ public final class QueueStatsSnapshot {
         fields.put("waiting", count(QueueMessageState.WAITING));
         fields.put("in_flight", count(QueueMessageState.LEASED));
         fields.put("dead_letters", count(QueueMessageState.DEAD));
+        if (setting(QueueSetting.OUTCOMES_MAX) > 0) {
+            fields.put("outcomes", outcomes);
+        }
         fields.put("bytes", bytes);
         fields.put("oldest_ready_age_ms", oldestReadyAgeMillis(now));
         fields.put("ready_by_priority", readyByPriority());

@@ -325,7 +325,7 @@ final class QueueSubscription implements SubscriptionHandle {
 
     /** The deadline of a delivery's lease; 0 if the lease has ended. */
     private static long activeLeaseDeadline(Queue queue, Delivery delivery) {
-        long message = queue.find(delivery.id());
+        long message = queue.findIncludingCancelled(delivery.id());
         boolean leased = message != 0
                 && QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && QueueMessageBlock.deliveryNumber(message) == delivery.number();

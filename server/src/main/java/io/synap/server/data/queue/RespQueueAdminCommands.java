@@ -48,7 +48,7 @@ final class RespQueueAdminCommands {
     private void create(RespCommandContext call) {
         settings.parse(call, 2);
         ConfigureMode mode = settings.onlyNew() ? ConfigureMode.CREATE : ConfigureMode.EITHER;
-        replyOk(call, queueService.configure(call.checkedName(1), mode, settings.changes()));
+        replyOk(call, queueService.configureForClient(call.checkedName(1), mode, settings.changes()));
     }
 
     private void purge(RespCommandContext call) {

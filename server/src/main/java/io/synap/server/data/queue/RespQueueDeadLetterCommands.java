@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * of a copied {@link QueueMessageBlock}. Confined to one event loop.
  */
 final class RespQueueDeadLetterCommands {
-    /** The number of fixed fields that only QDEADGET returns: payload, headers and history. */
-    private static final int DETAIL_FIELDS = 3;
+    /** The number of fixed fields that only QDEADGET returns: payload, ordering key, headers and history. */
+    private static final int DETAIL_FIELDS = 4;
 
     private static final int LIST_COUNT_DEFAULT = 100;
 
@@ -82,15 +82,13 @@ final class RespQueueDeadLetterCommands {
         }
         long deadLetter = deadLetters.message(0);
         RespReplyEncoder reply = call.reply();
-        // STORED_TEXTS is the number of text attributes that visitTexts reports below.
-        reply.map(COMMON_FIELDS + QueueMessageField.STORED_TEXTS + DETAIL_FIELDS);
+        reply.map(COMMON_FIELDS + DETAIL_FIELDS + RespQueueMessageKeys.count(deadLetter));
         writeCommonFields(call, deadLetter);
         reply.bulk("payload");
         RespQueueReceiveCommand.writePayload(reply, deadLetters, 0);
-        QueueMessageField.visitTexts(deadLetter, (name, address, length) -> {
-            reply.bulk(name);
-            reply.bulk(address, length);
-        });
+        reply.bulk(QueueMessageField.ORDERING_KEY.jsonName());
+        reply.bulk(QueueMessageBlock.orderingKey(deadLetter), QueueMessageBlock.orderingKeyLength(deadLetter));
+        RespQueueMessageKeys.writeEntries(reply, deadLetter);
         reply.bulk("headers");
         RespQueueReceiveCommand.writeHeaders(reply, deadLetter);
         reply.bulk("history");

@@ -71,7 +71,7 @@ final class RespQueuePublishCommands {
         }
     }
 
-    /** Parses the options. Text options and headers are allowed only for a single message. */
+    /** Parses the options. Headers, and the texts that identify or order a message, need a single message. */
     private void parse(RespCommandContext call, int from, boolean single) {
         options.clear();
         int index = from;
@@ -80,18 +80,27 @@ final class RespQueuePublishCommands {
                 options.addHeader(call.argument(index + 1), call.argument(index + 2));
                 index += 3;
             } else {
-                QueueMessageField field = field(call, index);
-                if (index + 1 == call.count() || (field.isText() && !single)) {
-                    throw RespCommandContext.syntaxError();
-                }
-                if (field.isText()) {
-                    options.set(field, call.argument(index + 1));
-                } else {
-                    options.set(field, call.integer(index + 1));
-                }
-                index += 2;
+                index = parseField(call, index, single);
             }
         }
+    }
+
+    /** Parses one option, and returns the index of the next. */
+    private int parseField(RespCommandContext call, int index, boolean single) {
+        QueueMessageField field = field(call, index);
+        if (field.isFlag()) {
+            options.set(field, 1);
+            return index + 1;
+        }
+        if (index + 1 == call.count() || (field.isText() && !single && field != QueueMessageField.FAIRNESS_KEY)) {
+            throw RespCommandContext.syntaxError();
+        }
+        if (field.isText()) {
+            options.set(field, call.argument(index + 1));
+        } else {
+            options.set(field, call.integer(index + 1));
+        }
+        return index + 2;
     }
 
     private static QueueMessageField field(RespCommandContext call, int index) {

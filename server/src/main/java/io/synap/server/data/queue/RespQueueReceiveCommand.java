@@ -17,7 +17,8 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
  * Commands that receive messages. Confined to one event loop.
  *
  * <p>The reply to QRECEIVE is an array of messages, each {@code [receipt, payload, delivery count, priority, published
- * (milliseconds since 1970), headers]}; null if there is none. WITHREDELIVERED appends 1 or 0 to each.
+ * (milliseconds since 1970), headers]}; null if there is none. WITHREDELIVERED appends 1 or 0 to each, and
+ * WITHKEYS then a map of {@link RespQueueMessageKeys}.
  */
 final class RespQueueReceiveCommand {
     private final QueueBatchReceiver receiver;
@@ -46,6 +47,7 @@ final class RespQueueReceiveCommand {
     private long waitMillis;
     private boolean noAck;
     private boolean withRedelivered;
+    private boolean withKeys;
 
     RespQueueReceiveCommand(QueueBatchReceiver receiver) {
         this.receiver = receiver;
@@ -125,7 +127,7 @@ final class RespQueueReceiveCommand {
     private boolean receiveInOneStep(RespCommandContext call) {
         boolean hasMessages = receiveUpTo(call, messagesMax) > 0;
         if (hasMessages) {
-            writeMessageArray(call.reply(), withRedelivered);
+            writeMessageArray(call.reply(), withRedelivered, withKeys);
         }
         return hasMessages;
     }
@@ -161,7 +163,7 @@ final class RespQueueReceiveCommand {
         SlicedCommandProgress progress = call.getOrCreateProgress();
         try {
             int received = receiveUpTo(call, countMax);
-            writeMessages(progress.partialReply(call), withRedelivered);
+            writeMessages(progress.partialReply(call), withRedelivered, withKeys);
             progress.add(received);
             return received;
         } catch (SynapException e) {
@@ -179,12 +181,15 @@ final class RespQueueReceiveCommand {
         waitMillis = 0;
         noAck = false;
         withRedelivered = false;
+        withKeys = false;
         for (int i = 3; i < call.count(); i++) {
             boolean hasValue = i + 1 < call.count();
             if (call.is(i, "NOACK")) {
                 noAck = true;
             } else if (call.is(i, "WITHREDELIVERED")) {
                 withRedelivered = true;
+            } else if (call.is(i, "WITHKEYS")) {
+                withKeys = true;
             } else if (call.is(i, "COUNT") && hasValue) {
                 messagesMax = call.int32(++i);
                 if (messagesMax < 1) {
@@ -203,17 +208,17 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    private void writeMessageArray(RespReplyEncoder reply, boolean withRedelivered) {
+    private void writeMessageArray(RespReplyEncoder reply, boolean withRedelivered, boolean withKeys) {
         reply.array(receiver.messages().count());
-        writeMessages(reply, withRedelivered);
+        writeMessages(reply, withRedelivered, withKeys);
     }
 
-    private void writeMessages(RespReplyEncoder reply, boolean withRedelivered) {
+    private void writeMessages(RespReplyEncoder reply, boolean withRedelivered, boolean withKeys) {
         QueueMessageCopyBuffer messages = receiver.messages();
         ShardAccessor access = receiver.queueService().access();
         for (int i = 0; i < messages.count(); i++) {
             long message = messages.message(i);
-            reply.array(MESSAGE_FIELDS + (withRedelivered ? 1 : 0));
+            reply.array(MESSAGE_FIELDS + (withRedelivered ? 1 : 0) + (withKeys ? 1 : 0));
             reply.receipt(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
             writePayload(reply, messages, i);
             reply.integer(QueueMessageBlock.deliveryCount(message));
@@ -222,6 +227,10 @@ final class RespQueueReceiveCommand {
             writeHeaders(reply, message);
             if (withRedelivered) {
                 reply.integer(QueueMessageBlock.isRedelivered(message));
+            }
+            if (withKeys) {
+                reply.map(RespQueueMessageKeys.count(message));
+                RespQueueMessageKeys.writeEntries(reply, message);
             }
         }
     }
@@ -257,6 +266,7 @@ final class RespQueueReceiveCommand {
         private final long leaseMillis;
         private final boolean noAck;
         private final boolean withRedelivered = RespQueueReceiveCommand.this.withRedelivered;
+        private final boolean withKeys = RespQueueReceiveCommand.this.withKeys;
 
         BlockedReceive(RespCommandContext call, int messagesMax, long leaseMillis, boolean noAck) {
             this.messagesMax = messagesMax;
@@ -270,7 +280,7 @@ final class RespQueueReceiveCommand {
         public boolean tryReply(RespReplyEncoder reply, boolean lastAttempt) {
             receiver.queueService().admitConsumer(queueName.set(queue), consumerName.set(consumer), noAck);
             if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
-                writeMessageArray(reply, withRedelivered);
+                writeMessageArray(reply, withRedelivered, withKeys);
             } else if (lastAttempt) {
                 reply.nullArray();
             } else {

@@ -22,9 +22,10 @@ final class RespQueueSettingsParser {
             Map.entry("TTL", QueueSetting.MESSAGE_TTL_MILLIS),
             Map.entry("DEDUPWINDOW", QueueSetting.DEDUP_WINDOW_MILLIS),
             Map.entry("FAIRNESS", QueueSetting.FAIRNESS_EVERY),
+            Map.entry("FAIRNESSINFLIGHTMAX", QueueSetting.FAIRNESS_IN_FLIGHT_MAX),
             Map.entry("DEADMAX", QueueSetting.DEAD_LETTERS_MAX),
             Map.entry("DEADRETENTION", QueueSetting.DEAD_LETTER_RETENTION_MILLIS));
-    private static final int NAME_CHARS_MAX = 16;
+    private static final int NAME_CHARS_MAX = 24;
 
     private final Map<QueueSetting, Long> changes = new EnumMap<>(QueueSetting.class);
     private boolean onlyNew;

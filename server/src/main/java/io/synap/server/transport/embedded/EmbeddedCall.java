@@ -182,7 +182,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
             return false;
         }
         reset();
-        client.forward(this, shard, RemoteCommand.of(this, "", call.arguments()));
+        String route = identity().equals(ClientIdentity.SERVER) ? RemoteCommand.SERVER_ROUTE : "";
+        client.forward(this, shard, RemoteCommand.of(this, route, call.arguments()));
         return true;
     }
 

@@ -14,6 +14,8 @@ import io.synap.server.core.rpc.NoBody;
 import io.synap.server.core.security.ClientIdentity;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -35,7 +37,7 @@ public final class RemoteCommandServer implements AutoCloseable {
 
     // Guarded by this. The first command creates the endpoint.
     private @Nullable EmbeddedEndpoint endpoint;
-    private @Nullable EmbeddedTransport transport;
+    private final Map<ClientIdentity, EmbeddedTransport> transports = new HashMap<>();
     private boolean closed;
 
     public RemoteCommandServer(EmbeddedCommandProvider services) {
@@ -63,7 +65,8 @@ public final class RemoteCommandServer implements AutoCloseable {
     }
 
     private byte[] execute(RemoteCommand command) throws IOException, InterruptedException {
-        EmbeddedTransport client = transport();
+        EmbeddedTransport client = transport(
+                command.route().equals(RemoteCommand.SERVER_ROUTE) ? ClientIdentity.SERVER : ClientIdentity.OPEN);
         Call<NoBody> completion = new Call<>(
                 Command.once(command.name()),
                 Arguments.none(),
@@ -86,16 +89,16 @@ public final class RemoteCommandServer implements AutoCloseable {
         }
     }
 
-    private synchronized EmbeddedTransport transport() throws IOException {
+    private synchronized EmbeddedTransport transport(ClientIdentity identity) throws IOException {
         if (closed) {
             throw new IOException("the server is stopping");
         }
-        if (transport == null) {
+        if (endpoint == null) {
             endpoint = new EmbeddedEndpoint(
                     services, () -> CommandMetricsRecorder.NONE, /* subscriptionsMax= */ 0, /* loopCount= */ 1);
-            transport = endpoint.open(ClientIdentity.OPEN, /* forwardedShards= */ 0);
         }
-        return transport;
+        EmbeddedEndpoint current = endpoint;
+        return transports.computeIfAbsent(identity, _ -> current.open(identity, /* forwardedShards= */ 0));
     }
 
     /** No command executes after this method has returned. */
