@@ -20,6 +20,8 @@ import io.synap.protocol.oplog.OperationType;
 import io.synap.protocol.oplog.OperationWriter;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.Receipt;
+import io.synap.protocol.oplog.QueueOutcomeStatus;
+import io.synap.protocol.oplog.QueueSetting;
 import io.synap.protocol.oplog.ShardControlOperation;
 import io.synap.protocol.oplog.SharedGroupOperation;
 import io.synap.protocol.oplog.SharedGroupOperation.RedriveAction;
@@ -172,8 +174,14 @@ final class MixedRollbackTest {
     private List<Operation> queueOperations() {
         Bytes queue = name("q");
         List<Long> ids = LongStream.rangeClosed(1, 100).boxed().toList();
+        QueueOutcomeStatus unknown = QueueOutcomeStatus.UNKNOWN;
         List<Receipt> receipts = ids.stream().map(id -> new Receipt(id, 1)).toList();
         return List.of(
+                new QueueOperation.Configure(
+                        queue, QueueOperation.ConfigureMode.EITHER, Map.of(QueueSetting.OUTCOMES_MAX, 5L)),
+                new QueueOperation.Adopt(queue, random.nextInt(1, 20), name("k"), false, queue, queue, 0),
+                new QueueOperation.StoreOutcome(
+                        queue, name("k"), unknown, 0, 0, 1, 1, 1, queue, List.of(), queue, queue, queue),
                 new QueueOperation.Receive(queue, name("c"), 5, 0, false),
                 new QueueOperation.Extend(queue, 100, receipts),
                 new QueueOperation.Nack(queue, 0, Bytes.EMPTY, receipts),

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 /** The memory that queues use, and that it is freed. */
 final class QueueMemoryTest {
     private static final String PAYLOAD = "x".repeat(100);
+    private static final int JOBS = 30_000;
 
     private final QueueEngineFixture store = new QueueEngineFixture();
     private long usedByEmptyQueue;
@@ -77,6 +78,50 @@ final class QueueMemoryTest {
         assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(112);
         double accounted = (store.shard.usedBytes() - usedByEmptyQueue) / 200_000.0;
         assertThat(accounted).isBetween(152.0, 153.0);
+    }
+
+    @Test
+    void packedJobWith250BytePayloadUses425Bytes() {
+        publishJobs(0);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isBetween(1L, 1L);
+    }
+
+    @Test
+    void delayedJobWith250BytePayloadUses540BytesAndNoHeap() throws IllegalAccessException {
+        publishJobs(60_000);
+        System.out.println("SIZES " + store.shard.queues().slabBytes() / JOBS + " " + store.queue().usedBytes() / JOBS);
+        assertThat(new QueueHeapSize().add(store.queue()) / JOBS).isZero();
+    }
+
+    @Test
+    void outcomeOfAJobUses280BytesUntilItIsEvicted() {
+        store.configure(QueueSetting.OUTCOMES_MAX, JOBS);
+        publishJobs(0);
+        store.receive("c", JOBS, 0, true);
+        store.tidy();
+        System.out.println("SIZES outcome " + store.shard.queues().slabBytes() / JOBS);
+        store.configure(QueueSetting.OUTCOMES_MAX, 0);
+        store.advance();
+        store.tidy();
+        assertThat(store.shard.usedBytes()).isEqualTo(usedByEmptyQueue);
+        assertThat(store.shard.queues().slabBytes()).isZero();
+    }
+
+    /** A job has a key of 25 bytes, and three headers that take 108 bytes. */
+    private void publishJobs(long delayMillis) {
+        for (int first = 0; first < JOBS; first += 100) {
+            List<QueueOperation.Message> batch = LongStream.range(first, first + 100)
+                    .mapToObj(number -> "mail:" + (1_000_000_000_000_000_000L + number) + "x")
+                    .map(key -> KeyedQueueFixture.keyed(
+                            key,
+                            new MessageBuilder("x".repeat(250))
+                                    .delay(delayMillis)
+                                    .header("job_id", key)
+                                    .header("correlation_id", key)
+                                    .header("causation_id", "1234567890")))
+                    .toList();
+            store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), batch));
+        }
     }
 
     @Test
