@@ -135,6 +135,10 @@ final class QueueModelTest {
             assertThat(QueueMessageDescription.of(message)).as(context).isEqualTo(QueueMessageDescription.of(item));
             assertThat(QueueMessageBlock.deliveryCount(message)).as(context).isEqualTo(item.count);
             assertThat(queue.isAtFairnessLimit(message)).as(context).isEqualTo(model.isAtFairnessLimit(item));
+            long staged = queue.stagedResultOf(message);
+            assertThat(Bytes.utf8(staged == 0 ? "" : QueueEngineFixture.payload(staged)))
+                    .as(context)
+                    .isEqualTo(item.leased() && !item.isCancelledLease ? item.stagedResult : Bytes.EMPTY);
             counts.merge(item.state, 1L, Long::sum);
             if (item.leased()) {
                 consumers.add(item.consumer);

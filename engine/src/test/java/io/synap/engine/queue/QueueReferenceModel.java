@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -306,7 +305,10 @@ final class QueueReferenceModel {
         if (item != null && !item.hasKey() && holdsLease(annotate.receipt(), item)) {
             report(ErrorCode.MESSAGE_NOT_FOUND, item.id);
         } else {
-            withLease(annotate.receipt(), leased -> leased.annotate(annotate.annotation()));
+            withLease(annotate.receipt(), leased -> {
+                leased.annotate(annotate.annotation());
+                leased.stagedResult = annotate.result().length() > 0 ? annotate.result() : leased.stagedResult;
+            });
         }
     }
 
@@ -332,24 +334,14 @@ final class QueueReferenceModel {
             errors.add(null);
             numbers.add(id);
         } else {
-            QueueOperation.Message message =
-                    new QueueOperation.Message(Bytes.EMPTY, -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, store.headers());
-            ReferenceModelMessage item = new ReferenceModelMessage(
-                    id, message, (int) setting(QueueSetting.DEFAULT_PRIORITY), 0, store.publishedMillis());
-            item.key = store.key();
-            item.origin = store.origin();
-            item.annotation = store.annotation();
-            item.delivery = store.deliveries();
-            item.delivered = store.deliveredMillis();
-            item.error = store.error();
-            outcomes.add(item.toOutcome(store.status(), store.result(), Math.min(store.endedMillis(), now)));
+            outcomes.add(ReferenceModelMessage.outcomeOf(store, id, (int) setting(QueueSetting.DEFAULT_PRIORITY), now));
             report(null, id);
         }
     }
 
     private void complete(ReferenceModelMessage item, Bytes result, long now) {
         leave(item, now);
-        recordOutcome(item, QueueOutcomeStatus.COMPLETED, result, now);
+        recordOutcome(item, QueueOutcomeStatus.COMPLETED, result.length() > 0 ? result : item.stagedResult, now);
     }
 
     private void recordOutcome(ReferenceModelMessage item, QueueOutcomeStatus status, Bytes result, long now) {
@@ -408,6 +400,7 @@ final class QueueReferenceModel {
             fairness.delivered(item);
             item.delivered = item.hasKey() ? now : 0;
             item.annotation = Bytes.EMPTY;
+            item.stagedResult = Bytes.EMPTY;
             item.delivery++;
             item.count++;
             item.state = QueueMessageState.LEASED;
@@ -752,28 +745,7 @@ final class QueueReferenceModel {
         settleKeys(now);
     }
 
-    /** For each ordering key the message in flight is active, else the oldest; all others wait. */
     private void settleKeys(long now) {
-        List<ReferenceModelMessage> chained =
-                live.values().stream().filter(ReferenceModelMessage::isInChain).toList();
-        Map<Bytes, ReferenceModelMessage> active = new HashMap<>();
-        for (ReferenceModelMessage item : chained) {
-            active.merge(item.message.orderingKey(), item, (older, newer) -> newer.leased() ? newer : older);
-        }
-        for (ReferenceModelMessage item : chained) {
-            if (!active.containsValue(item) && item.state != QueueMessageState.WAITING) {
-                item.notBefore = item.state == QueueMessageState.DELAYED ? item.notBefore : 0;
-                item.inItsPlace();
-                item.state = QueueMessageState.WAITING;
-            }
-        }
-        fairness.update(live.values());
-        for (ReferenceModelMessage item : active.values()) {
-            if (item.state == QueueMessageState.WAITING) {
-                item.state = item.notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
-                item.readySince = now;
-            }
-        }
-        fairness.update(live.values());
+        OrderingKeyReferenceModel.settle(live.values(), fairness, now);
     }
 }

@@ -78,7 +78,7 @@ final class RandomQueueOperations {
         Bytes queue = QueueEngineFixture.name();
         return switch (random.nextInt(10)) {
             case 0, 1 -> new QueueOperation.Complete(queue, takeReceipt(), text("a", 40), result());
-            case 2, 3 -> new QueueOperation.Annotate(queue, someReceipt(), text("a", 40));
+            case 2, 3 -> new QueueOperation.Annotate(queue, someReceipt(), text("a", 40), result());
             case 4, 5 ->
                 new QueueOperation.Remove(queue, false, List.of(someReceipt().id(), recentId()));
             case 6, 7 ->
@@ -134,7 +134,7 @@ final class RandomQueueOperations {
     }
 
     private Bytes result() {
-        return Bytes.utf8("r".repeat(length()));
+        return Bytes.utf8("r".repeat(random.nextInt(2) * length()));
     }
 
     /** An id near the last delivered one. */

@@ -44,6 +44,9 @@ final class ReferenceModelMessage {
     boolean trusted;
     Bytes annotation = Bytes.EMPTY;
 
+    /** The result that the holder of the last lease has reported. */
+    Bytes stagedResult = Bytes.EMPTY;
+
     /** An annotation that a delivery has cleared still takes its space. */
     int storedAnnotationLength;
 
@@ -71,6 +74,19 @@ final class ReferenceModelMessage {
         this.key = message.extension().key();
         this.origin = message.extension().origin();
         this.trusted = message.extension().trusted();
+    }
+
+    static ReferenceModelMessage outcomeOf(QueueOperation.StoreOutcome store, long id, int priority, long now) {
+        QueueOperation.Message message =
+                new QueueOperation.Message(Bytes.EMPTY, -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, store.headers());
+        ReferenceModelMessage item = new ReferenceModelMessage(id, message, priority, 0, store.publishedMillis());
+        item.key = store.key();
+        item.origin = store.origin();
+        item.annotation = store.annotation();
+        item.delivery = store.deliveries();
+        item.delivered = store.deliveredMillis();
+        item.error = store.error();
+        return item.toOutcome(store.status(), store.result(), Math.min(store.endedMillis(), now));
     }
 
     ReferenceModelMessage toOutcome(QueueOutcomeStatus endStatus, Bytes result, long now) {
