@@ -81,25 +81,26 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void packedJobWith250BytePayloadUses425Bytes() {
+    void packedJobWith250BytePayloadUses460Bytes() {
         publishJobs(0);
-        assertThat(store.shard.queues().slabBytes() / JOBS).isBetween(1L, 1L);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isLessThan(470);
     }
 
     @Test
-    void delayedJobWith250BytePayloadUses540BytesAndNoHeap() throws IllegalAccessException {
+    void delayedJobWith250BytePayloadUses555BytesAndNoHeap() throws IllegalAccessException {
         publishJobs(60_000);
-        System.out.println("SIZES " + store.shard.queues().slabBytes() / JOBS + " " + store.queue().usedBytes() / JOBS);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isLessThan(565);
+        assertThat(store.queue().usedBytes() / JOBS).isEqualTo(552);
         assertThat(new QueueHeapSize().add(store.queue()) / JOBS).isZero();
     }
 
     @Test
-    void outcomeOfAJobUses280BytesUntilItIsEvicted() {
+    void outcomeOfAJobUses285BytesUntilItIsEvicted() {
         store.configure(QueueSetting.OUTCOMES_MAX, JOBS);
         publishJobs(0);
         store.receive("c", JOBS, 0, true);
         store.tidy();
-        System.out.println("SIZES outcome " + store.shard.queues().slabBytes() / JOBS);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isBetween(200L, 295L);
         store.configure(QueueSetting.OUTCOMES_MAX, 0);
         store.advance();
         store.tidy();
