@@ -287,7 +287,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     boolean hasReady() {
-        return !isPaused() && backlog.ready().size() > 0 && !isAtDeliveryLimit();
+        return !isPaused() && !backlog.ready().isEmpty() && !isAtDeliveryLimit();
     }
 
     /** Whether the queue limits its messages in flight or its delivery rate across all consumers. */

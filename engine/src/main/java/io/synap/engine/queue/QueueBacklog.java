@@ -522,7 +522,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable, PagedIndex.BlockOwn
             if (source.keys != null) {
                 addToKeyIndex(messages.get(id));
             }
-            if (source.ready.hasHadFairnessKeys()) {
+            if (source.ready.mayHaveFairnessKeys()) {
                 ready.countLease(messages.get(id), 1);
             }
         });

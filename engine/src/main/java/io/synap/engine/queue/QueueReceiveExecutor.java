@@ -40,7 +40,7 @@ final class QueueReceiveExecutor {
         timerBudget = TIMERS_MAX - QueueTimerProcessor.advanceMessages(queue, TIMERS_MAX, now);
         int delivered = 0;
         int allowed = (int) Math.min(countMax, queue.deliveryAllowance(now, noAck));
-        if (!queue.isPaused() && queue.backlog.ready().size() > 0 && allowed > 0) {
+        if (!queue.isPaused() && !queue.backlog.ready().isEmpty() && allowed > 0) {
             if (noAck) {
                 delivered = deliverWithoutAck(queue, allowed, now, sink);
             } else {

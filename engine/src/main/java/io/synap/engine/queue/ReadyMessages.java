@@ -71,10 +71,8 @@ final class ReadyMessages {
 
     private final byte[] queueName;
 
-    /** Null until a message has a fairness key. */
+    /** Null until it is first needed. That differs between replicas, so null must behave like an empty rotation. */
     private @Nullable FairnessRotation rotation;
-
-    private long size;
 
     ReadyMessages(QueueMemory memory, QueueByteCounter byteCounter, PagedIndex messages, byte[] queueName) {
         this.queueName = queueName;
@@ -86,8 +84,8 @@ final class ReadyMessages {
         this.requeuedAtTail = memory.emptyIndex;
     }
 
-    long size() {
-        return size;
+    boolean isEmpty() {
+        return levelMask == 0;
     }
 
     long count(int priority) {
@@ -152,20 +150,16 @@ final class ReadyMessages {
      * is replaced often would always have the last turn.
      */
     void holdTurn(long message) {
-        if (rotation != null) {
-            rotation.holdTurn(message);
-        }
+        ownRotation().holdTurn(message);
     }
 
     void releaseTurn() {
-        if (rotation != null) {
-            updateTurnWithoutKey(rotation.releaseTurn());
-        }
+        updateTurnWithoutKey(ownRotation().releaseTurn());
     }
 
     /** Whether there are messages, but each has a fairness key that is at this limit in flight. */
     boolean areAllAtFairnessLimit(long fairnessLimit) {
-        if (rotation == null || levelMask == 0 || (levelMask & KEYLESS_LEVELS_MASK) != 0) {
+        if (rotation == null || isEmpty() || (levelMask & KEYLESS_LEVELS_MASK) != 0) {
             return false;
         }
         rotation.applyLimit(fairnessLimit);
@@ -184,7 +178,7 @@ final class ReadyMessages {
         }
     }
 
-    boolean hasHadFairnessKeys() {
+    boolean mayHaveFairnessKeys() {
         return rotation != null;
     }
 
@@ -219,7 +213,7 @@ final class ReadyMessages {
                 millis = Math.min(millis, level.packed.firstPublishedMillis());
             }
         }
-        return size == 0 ? 0 : millis;
+        return isEmpty() ? 0 : millis;
     }
 
     private long firstOfLevel(int index) {
@@ -345,7 +339,6 @@ final class ReadyMessages {
     }
 
     private void countAdded(int index, Level level) {
-        size++;
         if (level.count++ == 0) {
             levelMask |= 1 << index;
             updateTurnWithoutKey(index % PRIORITIES);
@@ -354,12 +347,9 @@ final class ReadyMessages {
 
     /** The messages without a fairness key have a turn only while they share their priority with a key. */
     private void updateTurnWithoutKey(int priority) {
-        if (rotation == null) {
-            return;
-        }
         if (hasMessages(priority) && hasMessages(PRIORITIES + priority)) {
-            rotation.join(FairnessRotation.participantWithoutKey(priority));
-        } else {
+            ownRotation().join(FairnessRotation.participantWithoutKey(priority));
+        } else if (rotation != null) {
             rotation.leave(FairnessRotation.participantWithoutKey(priority));
         }
     }
@@ -463,7 +453,6 @@ final class ReadyMessages {
             levelMask &= ~(1 << index);
             updateTurnWithoutKey(index % PRIORITIES);
         }
-        size--;
     }
 
     /** Updates the list links after a message's block was relocated. */

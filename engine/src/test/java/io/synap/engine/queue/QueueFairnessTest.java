@@ -44,6 +44,12 @@ final class QueueFairnessTest {
     }
 
     @Test
+    void messagesWithoutAKeyThatHaveWaitedAloneHaveTheFirstTurn() {
+        publish("-1 -2 a1 a2");
+        assertThat(receive(10)).isEqualTo("-1 a1 -2 a2");
+    }
+
+    @Test
     void deepBacklogDelaysAnotherKeyByOneTurn() {
         for (String payload : List.of("-", "a")) {
             List<QueueOperation.Message> batch =
