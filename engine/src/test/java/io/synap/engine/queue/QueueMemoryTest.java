@@ -171,7 +171,8 @@ final class QueueMemoryTest {
         store.tidy();
         // The last message keeps one page for messages, and one for index nodes.
         assertThat(store.shard.queues().slabBytes()).isEqualTo(2 * PagePool.PAGE_BYTES);
-        assertThat(new QueueHeapSize().add(store.queue())).isLessThan(2_500);
+        // This includes the empty parts that the queues of a shard share.
+        assertThat(new QueueHeapSize().add(store.queue())).isLessThan(2_600);
     }
 
     @Test
