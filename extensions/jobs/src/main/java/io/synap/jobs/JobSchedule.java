@@ -147,8 +147,12 @@ record JobSchedule(
 
     /** The ids of the jobs that can overlap with the next tick. */
     List<String> knownJobIds() {
-        Stream<String> last = position.lastTickMs() == 0 ? Stream.empty() : Stream.of(runId(position.lastTickMs()));
-        return Stream.concat(position.openJobs().stream(), last).distinct().toList();
+        // The next tick of a tagged type may have been published just before a crash.
+        long unconfirmedTick = JobStorageNames.hasHashTag(type) ? position.nextMs() : 0;
+        Stream<String> ofTicks = Stream.of(position.lastTickMs(), unconfirmedTick)
+                .filter(tick -> tick != 0)
+                .map(this::runId);
+        return Stream.concat(position.openJobs().stream(), ofTicks).distinct().toList();
     }
 
     /** Returns a copy that also checks this job for overlaps. */
