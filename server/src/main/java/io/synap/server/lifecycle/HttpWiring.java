@@ -7,6 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.discovery.PendingGroupRule;
 import io.synap.server.cluster.membership.ClusterAdmin;
@@ -156,7 +157,8 @@ final class HttpWiring implements ServerAdmin {
             PerformanceMonitor performance) {
         JobRunService jobs = new JobRunService(
                 storage.node(),
-                config.jobs().enabled(),
+                new JobRunService.Settings(
+                        config.jobs().enabled(), config.persistence().fsync() != FsyncPolicy.ALWAYS),
                 new JobTypeHost(extensionHost::repairJobQueue, extensionHost::onJobCancelled),
                 completions::onCompleted);
         telemetry.add(jobs.metrics());

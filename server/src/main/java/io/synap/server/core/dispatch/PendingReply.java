@@ -102,6 +102,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private boolean runsOnNonLeader;
 
     private boolean holdsLaterCommands;
+    private boolean isFsyncRequired;
     private boolean isForwardingHandshake;
 
     /** The cluster-wide rate limit quota charged for this request; null if none was charged. */
@@ -479,6 +480,15 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The durability that the request's writes must reach before the reply is sent, beyond the fsync policy. */
     protected DurabilityRequirement durability() {
         return DurabilityRequirement.DEFAULT;
+    }
+
+    /** Makes the reply wait for an fsync, as if the request had {@code durability=fsync}. */
+    public final void requireFsync() {
+        isFsyncRequired = true;
+    }
+
+    final boolean needsFsync() {
+        return isFsyncRequired || durability().onDisk();
     }
 
     /**

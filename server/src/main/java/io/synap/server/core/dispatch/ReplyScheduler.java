@@ -497,7 +497,7 @@ public final class ReplyScheduler {
         endSliceAndSaveAwaitedPosition(reply);
         // Position 0 sends immediately: health and metrics probes must respond even while the log is stalled.
         long position = reply.awaitedPosition != 0 && reply.isProbe() ? 0 : reply.awaitedPosition;
-        if (reply.durability().onDisk() && access.lastWritePosition() > node.syncedPosition()) {
+        if (reply.needsFsync() && access.lastWritePosition() > node.syncedPosition()) {
             // The fsync overlaps a wait for replicas.
             node.requestSync();
             position = AwaitedPositions.both(position, AwaitedPositions.synced(access.lastWritePosition()));

@@ -43,6 +43,7 @@ final class JobCommandContext {
 
     private final CommandExecutor executor;
     private final JobWaiters waiters;
+    private final boolean requestsFsync;
     private final NativeByteString nameArgument = new NativeByteString();
 
     JobCommandContext(
@@ -50,13 +51,15 @@ final class JobCommandContext {
             QueueService queueService,
             JobQueues queues,
             JobTypeGate gate,
-            JobWaiters waiters) {
+            JobWaiters waiters,
+            boolean requestsFsync) {
         this.executor = executor;
         this.access = executor.access();
         this.queueService = queueService;
         this.queues = queues;
         this.gate = gate;
         this.waiters = waiters;
+        this.requestsFsync = requestsFsync;
         this.writer = new JobRunWriter(access);
     }
 
@@ -106,6 +109,17 @@ final class JobCommandContext {
     void ensureLogCapacity(int contentBytes) {
         if (!access.hasLogSpace((long) contentBytes + OVERHEAD_LOG_BYTES)) {
             throw new WalFullException();
+        }
+    }
+
+    /**
+     * Holds the reply until the state of a type's jobs is on disk, under every fsync policy. That includes the write of
+     * an earlier request, which this one repeats.
+     */
+    void holdReplyUntilOnDisk(String type) {
+        access.holdReplyForShardWrites(queues.shardOf(type));
+        if (requestsFsync) {
+            executor.currentReply().requireFsync();
         }
     }
 

@@ -77,6 +77,7 @@ final class JobLookupHandlers {
         context.runWithLockedShard(shardOf(type), () -> {
             FoundJob job = findVisible(call, type, id, Permission.WRITE);
             context.authorizeHandler(call, job.type(), JobHandler.of(job.queue()));
+            context.holdReplyUntilOnDisk(job.type());
             JobRun run = JobRunReader.read(job.type(), job.queue(), job.block());
             if (!run.status().hasEnded()) {
                 remove(call, job, id);

@@ -112,6 +112,7 @@ final class JobReportHandler implements CommandHandler {
     }
 
     private JobRun complete(CommandCall call, Report report) {
+        context.holdReplyUntilOnDisk(report.type());
         Queue queue = queueOf(report);
         long block = JobQueues.findByMessageId(queue, report.messageId());
         JobRun run = read(report, queue, block);
@@ -120,7 +121,6 @@ final class JobReportHandler implements CommandHandler {
                 && QueueMessageBlock.deliveryNumber(block) == report.delivery();
         // A repeated step must fail, or the other steps of its transaction would be applied twice.
         if (isRepeat && !call.isTransactionStep()) {
-            context.access.holdReplyForShardWrites(context.queues.shardOf(report.type()));
             return run;
         }
         JobProgress progress = report.applyTo(run.attempt().progress());

@@ -26,24 +26,26 @@ public final class JobRunService {
     /** The heap that all waiting requests together may retain. */
     private static final long WAITS_BYTES_MAX = RetainedHeapLimit.scaled(64L << 20);
 
+    /**
+     * @param isEnabled the setting {@code jobs.enabled}
+     * @param requestsFsync whether the fsync policy commits a write before it is on disk
+     */
+    public record Settings(boolean isEnabled, boolean requestsFsync) {}
+
     private final DataNode node;
-    private final boolean isEnabled;
+    private final Settings settings;
     private final JobTypeHost types;
     private final JobWaiters waiters = new JobWaiters(WAITS_BYTES_MAX);
     private final JobMetrics metrics;
 
-    /**
-     * Becomes the listener of the node's queues.
-     *
-     * @param isEnabled the setting {@code jobs.enabled}
-     */
+    /** Becomes the listener of the node's queues. */
     public JobRunService(
             DataNode node,
-            boolean isEnabled,
+            Settings settings,
             JobTypeHost types,
             CompletionEventPublisher.CompletionListener completions) {
         this.node = node;
-        this.isEnabled = isEnabled;
+        this.settings = settings;
         this.types = types;
         this.metrics = new JobMetrics(node);
         node.engine().setQueueListener(new JobEndListener(node, waiters, metrics, types, completions));
@@ -66,7 +68,8 @@ public final class JobRunService {
                 new QueueService(executor.access(), limits),
                 queues,
                 new JobTypeGate(node, executor, queues, types),
-                waiters);
+                waiters,
+                settings.requestsFsync());
         JobLookupHandlers lookups = new JobLookupHandlers(context);
         Map.<CommandSpec, CommandHandler>of(
                         JobRunDescriptors.RUN, new JobStartHandler(context, node.newRandom()),
@@ -81,7 +84,7 @@ public final class JobRunService {
     }
 
     private void ensureAvailable() {
-        if (!isEnabled) {
+        if (!settings.isEnabled()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "jobs.enabled is false");
         }
         node.featureLevel().use(FeatureLevel.MESSAGE_KEYS);

@@ -59,6 +59,7 @@ final class JobStartHandler implements CommandHandler {
                     ? null
                     : context.admitWait(call, type, job.delivery().fairnessKey(), payload.length);
             Published published = publish(job, payload, handler);
+            context.holdReplyUntilOnDisk(type);
             if (published.isDuplicate()) {
                 // REST responds with 200 instead of 202.
                 call.created(false);

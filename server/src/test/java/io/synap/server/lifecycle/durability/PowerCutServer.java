@@ -65,6 +65,13 @@ final class PowerCutServer implements AutoCloseable {
             ReservedNames.PREFIX + "snapshots:",
             JobStorageNames.PREFIX);
 
+    /** The operations on those that only a request causes. A removal is the cancel of a job, and an extend its report. */
+    private static final Set<Integer> INTAKE_TYPES = Set.of(
+            (int) OperationType.ROOM_APPEND,
+            (int) OperationType.QUEUE_PUBLISH,
+            (int) OperationType.QUEUE_REMOVE,
+            (int) OperationType.QUEUE_EXTEND);
+
     private final SynapConfig config;
     private final SimulatedFileStore disk;
     private final TestServer server;
@@ -75,8 +82,7 @@ final class PowerCutServer implements AutoCloseable {
         /** Whether only a request can have caused it. */
         boolean isOwn() {
             if (isOfExtension()) {
-                return (type == OperationType.ROOM_APPEND || type == OperationType.QUEUE_PUBLISH)
-                        && INTAKE_NAMES.stream().anyMatch(name::startsWith);
+                return INTAKE_TYPES.contains(type) && INTAKE_NAMES.stream().anyMatch(name::startsWith);
             }
             return type != OperationType.ADVANCE && BACKGROUND_NAMES.stream().noneMatch(name::startsWith);
         }

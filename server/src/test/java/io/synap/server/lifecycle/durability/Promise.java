@@ -9,7 +9,7 @@ enum Promise {
     POLICY,
     /** The request has {@code durability=fsync}, or WAITAOF follows it. */
     REQUEST,
-    /** An extension's command waits for the disk under every policy. Only the progress of a job does not. */
+    /** An extension's command waits for the disk under every policy, and so do the start and the end of a job. */
     EXTENSION;
 
     /** Returns the settings, together with an fsync policy under which only this promise makes a reply wait. */
@@ -23,7 +23,7 @@ enum Promise {
     /** To save time, most of the extensions' commands are tested only for their own promise, which is the strongest. */
     boolean appliesTo(CommandSpec command) {
         return this == EXTENSION
-                ? PowerCutServer.isOfExtension(command)
+                ? PowerCutServer.isOfExtension(command) || command.name().matches("jobs.run|jobs.cancel")
                 : !PowerCutServer.isOfExtension(command)
                         || command.name().matches("jobs\\..*|logs.create_project|logs.ingest");
     }

@@ -352,7 +352,7 @@ final class HttpServerFixture implements AutoCloseable {
                 new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, accessControl, pubSub)),
                 new JobRunService(
                         node,
-                        /* isEnabled= */ true,
+                        new JobRunService.Settings(/* isEnabled= */ true, /* requestsFsync= */ true),
                         new JobTypeHost(logs.host()::repairJobQueue, logs.host()::onJobCancelled),
                         (requester, subject, data, error) -> {}));
     }
