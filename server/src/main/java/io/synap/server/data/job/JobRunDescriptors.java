@@ -55,6 +55,7 @@ public final class JobRunDescriptors {
     static final Field LIMIT = integer("limit", "The maximum number of runs; 100 by default. A page can have fewer.")
             .range(1, 1000);
     static final Field ITEMS = array("items", JOB_RUN_TYPE, "The runs.");
+    static final Field NEXT_CURSOR = CommonCommandFields.NEXT_CURSOR.named("next_cursor");
 
     public static final CommandGroup ALL =
             new CommandGroup(CommandFamily.JOB).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
@@ -92,7 +93,7 @@ public final class JobRunDescriptors {
             .route(CommandRoute.post("/api/v1/jobs/runs/{id}/cancel"));
     static final CommandSpec SCAN_RUNS = ALL.read("jobs.scan_runs", "Lists all jobs of a type, page by page.")
             .takes(TYPE, optional(STATUS, CORRELATION_ID, CommonCommandFields.CURSOR, LIMIT))
-            .returns(ITEMS, CommonCommandFields.NEXT_CURSOR)
+            .returns(ITEMS, NEXT_CURSOR)
             .route(CommandRoute.get("/api/v1/jobs/{type}/runs"));
 
     private JobRunDescriptors() {}

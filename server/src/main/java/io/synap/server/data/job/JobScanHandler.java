@@ -107,7 +107,7 @@ final class JobScanHandler implements CommandHandler {
             out.endObject();
         }
         Cursor next = page.next();
-        out.endArray().name(CommonCommandFields.NEXT_CURSOR.name()).any(next == null ? null : next.text());
+        out.endArray().name(JobRunDescriptors.NEXT_CURSOR.name()).any(next == null ? null : next.text());
         out.endObject();
     }
 

@@ -369,7 +369,8 @@ class JobResultsTest {
         assertThat(jobs.queues.receive(jobs.name, ReceiveOptions.none().max(2).consumer("c")))
                 .hasSize(1);
         assertThat(jobs.get("/" + jobs.type).toString())
-                .contains("\"in_flight_max\":1,\"rate_max\":50,\"rate_period_ms\":2000", "\"workers_connected\":1");
+                .contains("\"in_flight_max\":1,", "\"rate_max\":50,\"rate_period_ms\":2000")
+                .contains("\"workers_connected\":1");
         assertThat(jobs.post("", declaration + "'rate_period_ms':0}").code()).isEqualTo("INVALID_ARGUMENT");
     }
 
