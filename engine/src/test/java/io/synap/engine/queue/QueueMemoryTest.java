@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 /** The memory that queues use, and that it is freed. */
 final class QueueMemoryTest {
     private static final String PAYLOAD = "x".repeat(100);
+    private static final int JOBS = 30_000;
 
     private final QueueEngineFixture store = new QueueEngineFixture();
     private long usedByEmptyQueue;
@@ -77,6 +78,51 @@ final class QueueMemoryTest {
         assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(112);
         double accounted = (store.shard.usedBytes() - usedByEmptyQueue) / 200_000.0;
         assertThat(accounted).isBetween(152.0, 153.0);
+    }
+
+    @Test
+    void packedJobWith250BytePayloadUses460Bytes() {
+        publishJobs(0);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isLessThan(470);
+    }
+
+    @Test
+    void delayedJobWith250BytePayloadUses555BytesAndNoHeap() throws IllegalAccessException {
+        publishJobs(60_000);
+        assertThat(store.shard.queues().slabBytes() / JOBS).isLessThan(565);
+        assertThat(store.queue().usedBytes() / JOBS).isEqualTo(552);
+        assertThat(new QueueHeapSize().add(store.queue()) / JOBS).isZero();
+    }
+
+    @Test
+    void outcomeOfAJobUses285BytesUntilItIsEvicted() {
+        store.configure(QueueSetting.OUTCOMES_MAX, JOBS);
+        publishJobs(0);
+        store.receive("c", JOBS, 0, true);
+        store.tidy();
+        assertThat(store.shard.queues().slabBytes() / JOBS).isBetween(200L, 295L);
+        store.configure(QueueSetting.OUTCOMES_MAX, 0);
+        store.advance();
+        store.tidy();
+        assertThat(store.shard.usedBytes()).isEqualTo(usedByEmptyQueue);
+        assertThat(store.shard.queues().slabBytes()).isZero();
+    }
+
+    /** A job has a key of 25 bytes, and three headers that take 108 bytes. */
+    private void publishJobs(long delayMillis) {
+        for (int first = 0; first < JOBS; first += 100) {
+            List<QueueOperation.Message> batch = LongStream.range(first, first + 100)
+                    .mapToObj(number -> "mail:" + (1_000_000_000_000_000_000L + number) + "x")
+                    .map(key -> KeyedQueueFixture.keyed(
+                            key,
+                            new MessageBuilder("x".repeat(250))
+                                    .delay(delayMillis)
+                                    .header("job_id", key)
+                                    .header("correlation_id", key)
+                                    .header("causation_id", "1234567890")))
+                    .toList();
+            store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), batch));
+        }
     }
 
     @Test
@@ -125,7 +171,8 @@ final class QueueMemoryTest {
         store.tidy();
         // The last message keeps one page for messages, and one for index nodes.
         assertThat(store.shard.queues().slabBytes()).isEqualTo(2 * PagePool.PAGE_BYTES);
-        assertThat(new QueueHeapSize().add(store.queue())).isLessThan(2_500);
+        // This includes the empty parts that the queues of a shard share.
+        assertThat(new QueueHeapSize().add(store.queue())).isLessThan(2_600);
     }
 
     @Test

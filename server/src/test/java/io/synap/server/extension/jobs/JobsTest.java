@@ -13,9 +13,7 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.ReceiveOptions;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.jobs.JobCounters;
 import io.synap.jobs.JobService;
-import io.synap.jobs.JobSettings;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.MockHttpServer;
@@ -23,6 +21,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -191,7 +190,7 @@ class JobsTest {
     }
 
     @Test
-    void fullJobQueueRejectsNewJobsAndPurgingItMarksItsJobsCancelled() {
+    void fullJobQueueRejectsNewJobsAndPurgedJobsAreGone() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = Stream.of("a", "b", "a", "c", "d")
                 .map(key -> jobs.run("{'key':'" + key + "'}"))
@@ -201,9 +200,10 @@ class JobsTest {
         assertThat(jobs.post("/" + jobs.type + "/run", "{}").code()).isEqualTo("QUEUE_FULL");
 
         jobs.queues.purge(jobs.name, PurgeScope.ALL);
-        jobs.await(ids.getLast(), "cancelled");
-        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("id"))
-                .containsExactlyInAnyOrderElementsOf(ids.subList(1, 4));
+        assertThat(SERVER.get("/api/v1/jobs/runs/" + ids.getLast()).code()).isEqualTo("JOB_NOT_FOUND");
+        assertThat(jobs.run("{'key':'d'}")).isEqualTo(ids.getLast());
+        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("status"))
+                .containsExactly("waiting");
         SERVER.delete("/api/v1/jobs/" + jobs.type).ok();
         assertThat(jobs.get("/runs?type=" + jobs.type).path("data")).isEmpty();
         assertThat(jobs.queues.list().toString()).doesNotContain(jobs.name + ",", jobs.name + "]");
@@ -247,7 +247,7 @@ class JobsTest {
                         .publish(jobs.name, payload, PublishOptions.none().header("job_id", id))
                         .messageId();
                 assertThat(jobs.await(jobs.type + ":message:" + copy, "dead").toString())
-                        .contains("no job of the history", "\"attempts\":1");
+                        .contains("published directly", "\"attempts\":1");
             }
             assertThat(calls).hasSize(2);
         }
@@ -270,14 +270,7 @@ class JobsTest {
                     return CompletableFuture.completedFuture(true);
                 });
         JobService service = SERVER.extensions().getOrStartRuntime().get(JobService.class);
-        JobService own = new JobService(
-                SERVER.store(),
-                SERVER.component(JobSettings.class),
-                SERVER.component(JobCounters.class),
-                outboundTransport,
-                (_, _, _, _, _) -> {},
-                new JobService.Dependencies(Map::of, (_, _) -> false),
-                (_, _) -> {});
+        JobService own = JobQueueFixture.newService(SERVER, Clock.systemUTC(), outboundTransport);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
         try {
