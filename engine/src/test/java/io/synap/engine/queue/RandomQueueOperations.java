@@ -237,7 +237,7 @@ final class RandomQueueOperations {
     private long value(QueueSetting setting) {
         return switch (setting) {
             case MAX_DEPTH -> random.nextInt(3) * 60L;
-            case MAX_BYTES -> random.nextInt(2) * 40_000L;
+            case MAX_BYTES -> oneOf(List.of(0L, 0L, 3_000L, 40_000L));
             case OVERFLOW -> random.nextInt(2);
             case LEASE_MILLIS -> random.nextInt(20, 400);
             case MAX_DELIVERIES -> random.nextInt(1, 5);
