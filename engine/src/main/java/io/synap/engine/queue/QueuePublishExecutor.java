@@ -216,17 +216,16 @@ final class QueuePublishExecutor {
         }
         long count = 0;
         long bytes = 0;
+        long growth = 0;
         body.wrap(operation);
         while (body.hasMore()) {
             newMessage.read(body);
             if (findDuplicate(queue, now) == 0) {
                 long replaced = findReplaced(queue);
                 count += replaced == 0 ? 1 : 0;
-                bytes += addedBytes(queue, replaced);
+                bytes += newMessage.bytes(queue);
+                growth += addedBytes(queue, replaced);
             }
-        }
-        if (bytes == 0) {
-            return null;
         }
         if (exceeds(count, depthMax) || exceeds(bytes, bytesMax)) {
             return ErrorCode.MESSAGE_TOO_LARGE;
@@ -236,7 +235,10 @@ final class QueuePublishExecutor {
         // messages only if the operation asks to drop in id order.
         long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
-        return (count > 0 && exceeds(depth + count, depthMax)) || exceeds(retainedBytes + bytes, bytesMax)
+        // A replaced message is among the retained bytes only if the queue drops nothing.
+        long neededBytes = dropsOldest ? bytes : growth;
+        return (count > 0 && exceeds(depth + count, depthMax))
+                        || (neededBytes > 0 && exceeds(retainedBytes + neededBytes, bytesMax))
                 ? ErrorCode.QUEUE_FULL
                 : null;
     }

@@ -27,6 +27,18 @@ final class QueueReplaceTest {
     }
 
     @Test
+    void replacementThatExceedsTheByteLimitIsRefusedAndDropsNothing() {
+        store.configure(QueueSetting.MAX_BYTES, 1_000);
+        store.configure(QueueSetting.OVERFLOW, 1);
+        jobs.publish("b", "other");
+        jobs.replace("a", "x".repeat(600));
+        var larger =
+                new QueueOperation.Publish(QUEUE, List.of(replacing("a", new MessageBuilder("x".repeat(1_100)), 0)));
+        assertThat(store.apply(larger).rejection()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
+        assertThat(store.queue().depth()).isEqualTo(2);
+    }
+
+    @Test
     void replacementKeepsTheIdAndThePlaceAndNeedsNoFreeDepth() {
         store.configure(QueueSetting.MAX_DEPTH, 2);
         assertThat(QueuePublishResult.isReplacement(jobs.replace("a", "old"))).isFalse();
