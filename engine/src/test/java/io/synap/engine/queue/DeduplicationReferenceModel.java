@@ -29,13 +29,14 @@ final class DeduplicationReferenceModel {
         forgotten.addAll(messages);
     }
 
-    /** The newest message with a deduplication id; 0 if there is none. */
+    /** The newest message with a deduplication id, if it still holds that id; otherwise 0. */
     long find(Bytes id, long now) {
         return remembered.reversed().stream()
-                .filter(each -> each.until > now && each.id.equals(id) && !forgotten.contains(each.message))
-                .mapToLong(Remembered::message)
+                .filter(each -> each.id.equals(id))
                 .findFirst()
-                .orElse(0);
+                .filter(each -> each.until > now && !forgotten.contains(each.message))
+                .map(Remembered::message)
+                .orElse(0L);
     }
 
     /** When the first id expires; Long.MAX_VALUE if there is none. */
