@@ -189,7 +189,8 @@ final class QueueMessageKeyTest {
                         mixed,
                         new QueueOperation.Complete(QUEUE, receipt, Bytes.EMPTY, Bytes.EMPTY),
                         new QueueOperation.Annotate(QUEUE, receipt, Bytes.EMPTY, Bytes.EMPTY),
-                        new QueueOperation.Configure(QUEUE, ConfigureMode.EITHER, Map.of(QueueSetting.JOB_HANDLER, 0L))))
+                        new QueueOperation.Configure(
+                                QUEUE, ConfigureMode.EITHER, Map.of(QueueSetting.JOB_HANDLER, 0L))))
                 .allMatch(operation -> featureLevel(operation) == 10);
         int messages = QueueEngineFixture.withEncoded(mixed, QueueOperationCodec::messageCount);
         assertThat(messages).isEqualTo(3);

@@ -31,10 +31,10 @@ final class QueueReplaceTest {
         store.configure(QueueSetting.MAX_DEPTH, 2);
         assertThat(QueuePublishResult.isReplacement(jobs.replace("a", "old"))).isFalse();
         jobs.publish("b", "other");
-        long result = jobs.replace("a", "new and longer than the size class of the old one");
+        long result = jobs.replace("a", "new, and in a larger size class");
         assertThat(QueuePublishResult.isReplacement(result)).isTrue();
         assertThat(QueuePublishResult.messageId(result)).isEqualTo(1);
-        assertThat(jobs.receivePayloads()).containsExactly("new and longer than the size class of the old one", "other");
+        assertThat(jobs.receivePayloads()).containsExactly("new, and in a larger size class", "other");
         assertThat(jobs.events).isEmpty();
 
         var successor = new QueueOperation.Publish(QUEUE, List.of(replacing("a", new MessageBuilder("m"), 0)));
