@@ -1,5 +1,11 @@
 package io.synap.server.cluster.membership;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.engine.Shard;
+import io.synap.engine.queue.Queue;
+import io.synap.extension.storage.JobStorageNames;
+import io.synap.protocol.HashSlots;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
@@ -31,11 +37,14 @@ import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -73,8 +82,8 @@ import org.slf4j.event.Level;
  * </ul>
  *
  * <p>A second thread checks twice a second whether the leader has gone silent. On the leader, it starts a transfer if
- * the disk is slow or full, or if the data exceeds this member's memory limit. {@link #close} also attempts a transfer.
- * A Raft failure stops the node.
+ * the disk is slow or full, if the data exceeds this member's memory limit, or if only a voter of the earlier release
+ * can execute job commands. {@link #close} also attempts a transfer. A Raft failure stops the node.
  */
 public final class ClusterMemberRuntime implements AutoCloseable {
     /**
@@ -137,6 +146,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     /** The end of the pause after such an attempt has failed. */
     private volatile Deadline memoryTransferPause;
 
+    private final UpgradeHandoverPolicy upgradePolicy;
+
+    /** The last attempt to transfer leadership to the earlier release. Confined to the thread that checks the leader. */
+    private CompletableFuture<Void> upgradeTransfer = CompletableFuture.completedFuture(null);
+
     private volatile @Nullable RaftNode raftNode;
     private volatile @Nullable Task leaderCheck;
     private volatile boolean closed;
@@ -158,6 +172,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         this.log = dependencies.log();
         this.historyFiles = storage().historyFiles();
         this.leaderTracker = Objects.requireNonNull(node.leaderTracker());
+        this.upgradePolicy = new UpgradeHandoverPolicy(leaderTracker.self(), scheduler::nanoTime);
         this.divergenceDetector = new DivergenceDetector(
                 dependencies.raftClient(),
                 node,
@@ -236,6 +251,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             status.members().forEach(this::logIfReachableAgain);
             transferIfDiskIsSlowOrFull(status);
             transferOrResumeEviction();
+            transferIfJobsNeedEarlierRelease(status);
         }
     }
 
@@ -292,6 +308,49 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                         memoryTransferPause = scheduler.deadline(MEMORY_TRANSFER_PAUSE);
                         return null;
                     });
+        }
+    }
+
+    private void transferIfJobsNeedEarlierRelease(ClusterStatus status) {
+        if (node.role() != ReplicationRole.PRIMARY || !upgradeTransfer.isDone() || !refusesCommandsOfStoredJobs()) {
+            return;
+        }
+        List<String> candidates = upgradePolicy.candidates(status);
+        Map<String, MemberStatus> responses = capabilitiesCache.fetch(candidates);
+        for (String voter : candidates) {
+            MemberStatus response = responses.get(voter);
+            // A voter with a bad disk would hand the leadership back.
+            if (response != null
+                    && response.capabilities().levelMax() < FeatureLevel.MESSAGE_KEYS
+                    && !response.isBelowDiskReserve()
+                    && !diskLatencies().isSlow(voter)) {
+                upgradeTransfer = transferAsync(transfer.newRequest(Reason.UPGRADE, voter, 0))
+                        .thenRun(() -> upgradePolicy.onTransferred(voter))
+                        .exceptionally(error -> {
+                            LOG.warn("job commands pause, because {} has not taken over: {}", voter, error.getMessage());
+                            upgradePolicy.onFailed(voter);
+                            return null;
+                        });
+                return;
+            }
+        }
+    }
+
+    /** Whether this group has a job queue, and the feature level is too low for the job commands of this release. */
+    private boolean refusesCommandsOfStoredJobs() {
+        if (node.featureLevel().inUse() >= Math.min(FeatureLevel.MESSAGE_KEYS, FeatureLevel.MAX)) {
+            return false;
+        }
+        byte[] prefix = JobStorageNames.PREFIX.getBytes(UTF_8);
+        Shard shard = node.shard(HashSlots.shardOf(prefix));
+        shard.lockForInspection();
+        try {
+            Iterator<Queue> queues = shard.queues().queuesAfter(prefix).iterator();
+            return shard.isServed()
+                    && queues.hasNext()
+                    && new String(queues.next().name(), UTF_8).startsWith(JobStorageNames.PREFIX);
+        } finally {
+            shard.unlock();
         }
     }
 
@@ -570,6 +629,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         public void onLeaderReady(long term) {
             leaderChanges.increment();
             leaderTracker.setLeader(leaderTracker.self());
+            upgradePolicy.onLeader(leaderTracker.self());
             roleChangeExecutor.execute(() -> {
                 try {
                     becomeLeader(term);
@@ -591,6 +651,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             node.setPrimaryAddress(null);
             if (name != null) {
                 leaderChanges.increment();
+                upgradePolicy.onLeader(name);
                 scheduler.start("synap-leader-address", () -> publishLeaderAddress(name));
             }
         }

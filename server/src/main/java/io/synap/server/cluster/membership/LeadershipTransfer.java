@@ -66,7 +66,12 @@ final class LeadershipTransfer {
          * The successor must qualify for {@link #DRAIN}. It may be below its disk reserve, because it can still have
          * space for its log.
          */
-        DISK_FULL("its disk is full");
+        DISK_FULL("its disk is full"),
+        /**
+         * A rolling upgrade is in progress, see {@link UpgradeHandoverPolicy}. The successor must qualify for {@link
+         * #DRAIN}.
+         */
+        UPGRADE("only release 1.2 can execute job commands until all members are upgraded");
 
         private final String description;
 
@@ -105,7 +110,7 @@ final class LeadershipTransfer {
     private static final Duration STEP_DOWN_ACK_TIMEOUT = Duration.ofMillis(500);
 
     /** A voter with at most this lag counts as up to date: it lacks only the entries in flight, and its report is a round trip old. */
-    private static final long UP_TO_DATE_LAG_MAX = 2L * ReplicatedLog.IN_FLIGHT_MAX;
+    static final long UP_TO_DATE_LAG_MAX = 2L * ReplicatedLog.IN_FLIGHT_MAX;
 
     private final DataNode node;
     private final ClusterScheduler scheduler;

@@ -52,8 +52,11 @@ final class MemberStatusPoller implements AutoCloseable {
      */
     private static final int ROUNDS_PER_COMPARISON = 40;
 
-    /** Spares report only to the leader, and find a newly elected leader within this time. */
-    private static final long SPARE_DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /**
+     * Spares report only to the leader, and look for it five times a second. Only a voter that does not answer delays
+     * them, and that voter holds the feature level back too.
+     */
+    private static final long SPARE_DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final Duration MEMBER_START_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);

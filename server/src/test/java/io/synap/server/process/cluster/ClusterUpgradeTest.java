@@ -21,12 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of different versions and with different limits: this version, and a simulated one with the next feature level. */
+/** Members of different versions and with different limits: this version, and simulated ones with other feature levels. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ClusterUpgradeTest {
     private static final int NEXT_LEVEL = FeatureLevel.MAX + 1;
     private static final List<String> LATER = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=" + NEXT_LEVEL);
+    private static final List<String> EARLIER =
+            List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=" + FeatureLevel.MIN);
 
     @TempDir
     Path folder;
@@ -83,6 +85,30 @@ class ClusterUpgradeTest {
                 .isTrue();
         assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level " + NEXT_LEVEL);
         upgrade(2);
+    }
+
+    @Test
+    @Tag("nightly")
+    void upgradedLeaderHandsOverToTheEarlierReleaseOnceItsGroupHasJobs() {
+        IntStream.range(0, ClusterProcesses.COUNT)
+                .parallel()
+                .forEach(member -> members.start(member, member == 0 ? List.of() : EARLIER));
+        members.awaitVoters();
+        transferTo(1);
+        transferTo(0);
+        members.create(0, "QCREATE", "{logs}:other");
+        assertThat(members.write("a", "1")).isZero();
+
+        members.create(0, "QCREATE", "{logs}:jobs:mail");
+
+        // Member 1 was drained last.
+        members.awaitLog(0, "to n2, because only release 1.2 can execute job commands");
+        Eventually.untilAskingRarely(() -> members.awaitLeader() == 2);
+    }
+
+    private void transferTo(int member) {
+        Eventually.untilAskingRarely(() -> members.http(member, "POST", "/cluster/drain", "{\"to\":\"n" + member + "\"}")
+                .startsWith("200 "));
     }
 
     @Test
