@@ -2,6 +2,7 @@ package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Permission;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,12 +12,12 @@ final class JobReplyFieldFilter {
     private JobReplyFieldFilter() {}
 
     static @Nullable Long orNull(long millis) {
-        return millis == 0 || millis == CronExpression.NEVER ? null : millis;
+        return millis == 0 || millis == TickSequence.NEVER ? null : millis;
     }
 
     /** Removes all but the listed fields if the caller may not read the job type's queue. */
     static ObjectNode restrictToCaller(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
-        return request.caller().hasQueuePermission(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
+        return request.caller().hasQueuePermission(Permission.READ, JobStorageNames.queueOf(type)) ? json : json.retain(fields);
     }
 
     /** Removes nulls and empty texts. */
