@@ -33,6 +33,7 @@ import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
+import io.synap.server.data.job.migration.JobMigration;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.family.RespCommandServices;
@@ -86,6 +87,7 @@ public final class SynapServer {
     private final NodeStorage storage;
     private final ExpirySweeper expirySweeper;
     private final DeadLetterLimitUpgrade deadLetterLimits;
+    private final JobMigration jobMigration;
     private final MemoryPrefaulter prefaulter;
     private final ChangeFeed changeFeed;
     private final Vertx vertx;
@@ -171,6 +173,7 @@ public final class SynapServer {
                 config.expiry().intervalMillis(),
                 config.expiry().batch());
         this.deadLetterLimits = new DeadLetterLimitUpgrade(storage.node());
+        this.jobMigration = new JobMigration(storage.node(), config.jobs());
         this.prefaulter = new MemoryPrefaulter(storage.node());
     }
 
@@ -245,6 +248,7 @@ public final class SynapServer {
         try {
             server.startComponents(rules, followsFullSync);
             server.deadLetterLimits.start();
+            server.jobMigration.start();
             return server;
         } catch (Throwable e) {
             server.close();
@@ -654,6 +658,7 @@ public final class SynapServer {
             audit.close();
         }
         deadLetterLimits.close();
+        jobMigration.close();
         expirySweeper.close();
         prefaulter.close();
         storage.stopSealing();

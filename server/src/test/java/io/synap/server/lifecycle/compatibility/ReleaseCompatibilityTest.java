@@ -1,10 +1,11 @@
 package io.synap.server.lifecycle.compatibility;
 
+import static io.synap.server.lifecycle.compatibility.ReleasedArchive.LATEST;
+import static io.synap.server.lifecycle.compatibility.ReleasedArchive.RELEASED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.synap.replication.clock.PersistedClock;
 import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
@@ -19,8 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Clock;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -53,29 +52,9 @@ import picocli.CommandLine;
  */
 class ReleaseCompatibilityTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final Path RELEASED = Path.of("src/test/resources/released");
-    private static final Path LATEST = RELEASED.resolve("47417f3");
     private static final String BACKUP = "backup";
 
     private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
-
-    /** Fields that change over time or exist only at run time. */
-    private static final Set<String> PASSING = Set.of(
-            "request_id",
-            "ttl",
-            "ttl_ms",
-            "idle_ms",
-            "operations",
-            "hit_rate",
-            "counts",
-            "consumers",
-            "members",
-            "member_count",
-            "generation",
-            "last_rebalance_ms",
-            "last_rebalance_secs");
-
-    private static final List<String> PASSING_ENDINGS = List.of("_age_ms", "_per_second", "_bytes");
 
     @TempDir
     Path folder;
@@ -113,11 +92,7 @@ class ReleaseCompatibilityTest {
         List<String> broken = new ArrayList<>();
         for (String archive : archivesOf(version)) {
             try (TestServer server = open(version, archive, settings)) {
-                for (String line : Files.readAllLines(version.resolve(archive + ".jsonl"))) {
-                    JsonNode expected = MAPPER.readTree(line);
-                    String path = expected.get(0).asText();
-                    compare(expected.get(1), client.ask(server, "GET " + path), archive + " " + path, broken);
-                }
+                broken.addAll(new ReleasedArchive(version, archive).changedResponses(server));
             }
         }
         return broken;
@@ -299,25 +274,13 @@ class ReleaseCompatibilityTest {
      */
     private TestServer open(Path version, String archive, Path settings) throws IOException {
         Path data = Files.createTempDirectory(folder, archive);
-        Instant stored = Instant.MIN;
-        try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
-                Stream<Path> files = Files.walk(zip.getPath("/"))) {
-            for (Path file : files.skip(1).toList()) {
-                Files.copy(file, data.resolve(file.getRoot().relativize(file).toString()));
-                Instant written = Files.getLastModifiedTime(file).toInstant();
-                stored = written.isAfter(stored) ? written : stored;
-            }
-        }
+        Clock clock = new ReleasedArchive(version, archive).unpack(data);
         if (archive.equals(BACKUP)) {
             Path restored = Files.createTempDirectory(folder, "restored");
             synap("restore", data.toString(), "--data", restored.toString());
             data = restored;
         }
-        // Until the machine that made the record reboots, the server would take the earlier clock for a step of the
-        // wall clock.
-        Files.deleteIfExists(data.resolve(PersistedClock.NAME));
-        // An archive knows seconds only, and the clock must not be behind what it timed.
-        Clock clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stored.plusSeconds(1)));
+        ReleasedArchive.forgetClock(data);
         return TestServer.start(config(settings, data), clock);
     }
 
@@ -354,22 +317,5 @@ class ReleaseCompatibilityTest {
         return offered.contains(name)
                 || IntStream.rangeClosed(1, Integer.parseInt(command.group(2)))
                         .anyMatch(least -> offered.contains(command.group(1) + "-" + least));
-    }
-
-    /** Checks that every expected field is present. Additional fields are allowed. */
-    private static void compare(JsonNode expected, JsonNode actual, String where, List<String> broken) {
-        if (expected.isObject() && actual.isObject()) {
-            expected.properties().stream()
-                    .filter(field -> !PASSING.contains(field.getKey())
-                            && PASSING_ENDINGS.stream().noneMatch(field.getKey()::endsWith))
-                    .forEach(field -> compare(
-                            field.getValue(), actual.path(field.getKey()), where + "." + field.getKey(), broken));
-        } else if (expected.isArray() && actual.isArray() && expected.size() == actual.size()) {
-            for (int i = 0; i < expected.size(); i++) {
-                compare(expected.get(i), actual.get(i), where + "[" + i + "]", broken);
-            }
-        } else if (!expected.equals(actual)) {
-            broken.add(where + " is " + (actual.isMissingNode() ? "gone" : actual) + ", not " + expected);
-        }
     }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.extension.job.JobQueueLimits;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
@@ -219,7 +220,7 @@ public final class JobMigration implements AutoCloseable {
     private Map<QueueSetting, Long> settingsOfJobQueue(Queue queue) {
         Map<QueueSetting, Long> settings = new EnumMap<>(QueueSetting.class);
         settings.put(QueueSetting.OUTCOMES_MAX, (long) config.historyMax());
-        settings.put(QueueSetting.OUTCOME_BYTES_MAX, JobStorageNames.OUTCOME_BYTES_MAX);
+        settings.put(QueueSetting.OUTCOME_BYTES_MAX, JobQueueLimits.OUTCOME_BYTES_MAX);
         settings.put(QueueSetting.DEAD_LETTERS_MAX, (long) Integer.MAX_VALUE);
         if (queue.setting(QueueSetting.MAX_DEPTH) == FORMER_DEFAULT_MAX_DEPTH) {
             settings.put(QueueSetting.MAX_DEPTH, (long) config.waitingMax());
