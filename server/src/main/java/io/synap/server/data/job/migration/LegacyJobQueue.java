@@ -28,7 +28,6 @@ import java.util.stream.Stream;
 /** Converts the runs of one job type to operations on its queue. It changes nothing. Confined to the shard's lock. */
 final class LegacyJobQueue {
     private static final String ID_HEADER = "job_id";
-    private static final byte[] NO_RESULT = new byte[0];
 
     private final Queue queue;
     private final Bytes name;
@@ -92,24 +91,29 @@ final class LegacyJobQueue {
                     new QueueOperation.Remove(name, /* onlyDead= */ false, List.of(messageId)),
                     outcome(run, run.state(), result));
         }
-        return List.of(adoption(run, message, isTrusted, result));
+        return adoption(run, message, isTrusted, result);
     }
 
-    private QueueOperation adoption(LegacyJobRun run, long message, boolean isTrusted, byte[] result) {
+    private List<QueueOperation> adoption(LegacyJobRun run, long message, boolean isTrusted, byte[] result) {
+        long id = QueueMessageBlock.id(message);
+        QueueMessageState messageState = QueueMessageBlock.state(message);
         LegacyJobRun.State state = run.state().afterDeliveries(QueueMessageBlock.deliveriesTotal(message), nowMillis());
         long deliveredMillis = toNodeTime(state.startedMs());
-        if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
+        if (messageState == QueueMessageState.DEAD) {
             // The start is the time of a poll, which can have followed the end.
             deliveredMillis = Math.min(deliveredMillis, QueueMessageBlock.lastDeadLetteredMillis(message));
         }
-        return new QueueOperation.Adopt(
-                name,
-                QueueMessageBlock.id(message),
-                Bytes.utf8(run.id()),
-                isTrusted,
-                origin(run, /* hasFinalError= */ false),
-                annotation(state, state.attempts() == run.state().attempts() ? result : NO_RESULT),
-                deliveredMillis);
+        Bytes origin = origin(run, /* hasFinalError= */ false);
+        QueueOperation adopt = new QueueOperation.Adopt(
+                name, id, Bytes.utf8(run.id()), isTrusted, origin, annotation(state), deliveredMillis);
+        boolean hasResultOfCurrentAttempt = result.length > 0
+                && messageState == QueueMessageState.LEASED
+                && state.attempts() == run.state().attempts();
+        if (!hasResultOfCurrentAttempt) {
+            return List.of(adopt);
+        }
+        QueueOperation.Receipt receipt = new QueueOperation.Receipt(id, QueueMessageBlock.deliveryNumber(message));
+        return List.of(adopt, new QueueOperation.Annotate(name, receipt, annotation(state), Bytes.of(result)));
     }
 
     private QueueOperation outcome(LegacyJobRun run, LegacyJobRun.State state, byte[] result) {
@@ -131,8 +135,8 @@ final class LegacyJobQueue {
                 Bytes.utf8(state.error()),
                 headers,
                 origin(run, /* hasFinalError= */ true),
-                annotation(state, NO_RESULT),
-                Bytes.of(state.attempts() == run.state().attempts() ? result : NO_RESULT));
+                annotation(state),
+                state.attempts() == run.state().attempts() ? Bytes.of(result) : Bytes.EMPTY);
     }
 
     private static Header header(String name, String value) {
@@ -144,8 +148,8 @@ final class LegacyJobQueue {
                 new JobOrigin(run.createdMs(), run.recipient(), run.schedule(), run.tickMs(), hasFinalError).encode());
     }
 
-    private static Bytes annotation(LegacyJobRun.State state, byte[] result) {
-        return Bytes.of(new JobProgress(state.progress(), state.note(), result).encode());
+    private static Bytes annotation(LegacyJobRun.State state) {
+        return Bytes.of(new JobProgress(state.progress(), state.note()).encode());
     }
 
     private long nowMillis() {
