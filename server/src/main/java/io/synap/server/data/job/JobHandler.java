@@ -17,6 +17,11 @@ public enum JobHandler {
         return BY_VALUE[(int) queue.setting(QueueSetting.JOB_HANDLER)];
     }
 
+    @SuppressWarnings("EnumOrdinal") // The order of the constants is that of the stored values.
+    public long settingValue() {
+        return ordinal();
+    }
+
     boolean runsInServer() {
         return this == WEBHOOK || this == BUILT_IN;
     }

@@ -21,6 +21,7 @@ import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.job.JobHandler;
 import io.synap.server.data.job.migration.LegacyJobRoom.Row;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,11 +54,6 @@ public final class JobMigration implements AutoCloseable {
     private static final long BATCH_BYTES_MAX = BATCH_RUNS * (8L << 10);
 
     private static final long FORMER_DEFAULT_MAX_DEPTH = 5_000;
-    private static final String WORKER = "worker";
-
-    /** The handlers in the order of their values of {@link QueueSetting#JOB_HANDLER}, from 1. */
-    private static final List<String> HANDLERS = List.of(WORKER, JobStorageNames.WEBHOOK, "builtin");
-
     private static final Duration UNTIL_WOKEN = Duration.ofDays(365);
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
@@ -180,16 +176,16 @@ public final class JobMigration implements AutoCloseable {
 
     /** The runs of a deleted type or queue are dropped, as this version drops the outcomes of a deleted queue. */
     private void convertRuns(LegacyJobRoom room, String type, List<LegacyJobRun> runs, ShardAccessor access) {
-        Optional<String> handler = room.handlerOf(type);
+        JobHandler handler = room.handlerOf(type);
         Queue queue = findUnmigratedQueue(type, access);
-        if (handler.isEmpty() || queue == null) {
+        if (handler == JobHandler.NONE || queue == null) {
             return;
         }
         if (queue.setting(QueueSetting.OUTCOMES_MAX) == 0) {
             configure(queue, settingsOfJobQueue(queue));
         }
         LegacyJobQueue converter =
-                new LegacyJobQueue(queue, handler.get().equals(WORKER), room.countersOf(type), access, buffer);
+                new LegacyJobQueue(queue, handler == JobHandler.WORKER, room.countersOf(type), access, buffer);
         converter.findMissingMessageIds(runs);
         for (LegacyJobRun run : runs) {
             byte[] result = room.find(LegacyJobRoom.RESULT, run.id())
@@ -203,9 +199,7 @@ public final class JobMigration implements AutoCloseable {
         Queue queue = findUnmigratedQueue(type, access);
         if (queue != null) {
             Map<QueueSetting, Long> settings = settingsOfJobQueue(queue);
-            settings.put(
-                    QueueSetting.JOB_HANDLER,
-                    HANDLERS.indexOf(room.handlerOf(type).orElseThrow()) + 1L);
+            settings.put(QueueSetting.JOB_HANDLER, room.handlerOf(type).settingValue());
             configure(queue, settings);
         }
     }

@@ -10,6 +10,8 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.protocol.oplog.StreamOperation.EventId;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.job.JobHandler;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -23,6 +25,9 @@ final class LegacyJobRoom {
     static final String RUN = "run/";
     static final String RESULT = "result/";
     static final String COUNTERS = "seen/";
+
+    private static final Map<String, JobHandler> HANDLERS =
+            Map.of("worker", JobHandler.WORKER, "webhook", JobHandler.WEBHOOK, "builtin", JobHandler.BUILT_IN);
 
     /** @param event its address, which is valid until the room changes */
     record Row(String key, long event) {
@@ -79,9 +84,11 @@ final class LegacyJobRoom {
                 SnakeCaseJson.readExactly(data(row), ResultRow.class).value());
     }
 
-    Optional<String> handlerOf(String type) {
+    /** Returns NONE if the type does not exist. */
+    JobHandler handlerOf(String type) {
         return find(TYPE, type)
-                .map(row -> SnakeCaseJson.read(data(row), TypeRow.class).handler());
+                .map(row -> HANDLERS.get(SnakeCaseJson.read(data(row), TypeRow.class).handler()))
+                .orElse(JobHandler.NONE);
     }
 
     LegacyQueueCounters countersOf(String type) {
