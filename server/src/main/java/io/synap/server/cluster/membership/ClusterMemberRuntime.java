@@ -342,7 +342,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             return false;
         }
         byte[] prefix = JobStorageNames.PREFIX.getBytes(UTF_8);
-        Shard shard = node.shard(HashSlots.shardOf(prefix));
+        Shard shard = node.engine().shard(HashSlots.shardOf(prefix));
         shard.lockForInspection();
         try {
             Iterator<Queue> queues = shard.queues().queuesAfter(prefix).iterator();

@@ -102,7 +102,7 @@ public final class JobMigration implements AutoCloseable {
 
     /** Whether the job room has rows to migrate. Like {@link #migrateBatch}, it must not overlap the task. */
     public boolean isPending() {
-        Shard shard = node.shard(SHARD);
+        Shard shard = node.engine().shard(SHARD);
         shard.lockForInspection();
         try {
             return findRoom(shard).stream().anyMatch(room -> room.rows().anyMatch(Row::isObsolete));
@@ -112,7 +112,7 @@ public final class JobMigration implements AutoCloseable {
     }
 
     private Optional<LegacyJobRoom> findRoom(Shard shard) {
-        StreamRoom room = shard.streams().roomIndex().of(0).find(ROOM);
+        StreamRoom room = shard.streams().roomIndex().of(0).find(Bytes.of(ROOM));
         return room == null ? Optional.empty() : Optional.of(new LegacyJobRoom(room, buffer));
     }
 
