@@ -6,6 +6,7 @@ import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.extension.ExtensionFeatureLevel;
+import io.synap.extension.job.JobQueueLimits;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -29,7 +30,6 @@ import java.util.stream.Stream;
 final class JobQueues {
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
-    private static final long OUTCOME_BYTES_MAX = 64 << 20;
     private static final Duration MIGRATION_WAIT_MAX = Duration.ofSeconds(5);
     private static final Duration MIGRATION_CHECK_INTERVAL = Duration.ofMillis(50);
 
@@ -90,7 +90,7 @@ final class JobQueues {
                         .integer("dead_letters_max", Integer.MAX_VALUE)
                         .integer("dead_letter_retention_ms", DEAD_RETENTION.toMillis())
                         .integer("outcomes_max", settings.historyMax())
-                        .integer("outcome_bytes_max", OUTCOME_BYTES_MAX));
+                        .integer("outcome_bytes_max", JobQueueLimits.OUTCOME_BYTES_MAX));
         store.runLocked(contents -> {
             if (!contents.find(JobType.class, type.id()).equals(Optional.of(type))) {
                 contents.put(type);

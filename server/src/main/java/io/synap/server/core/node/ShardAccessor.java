@@ -1257,14 +1257,6 @@ public final class ShardAccessor {
         walPositions.observe(shard);
     }
 
-    /**
-     * As {@link #holdReplyForShardWrites}, for writes that have already waited for their sync. The reply then does not
-     * wait for the shard's later writes.
-     */
-    public void adoptSyncedShardWrites(int shard) {
-        walPositions.adoptShardPosition(shard);
-    }
-
     /** As {@link #holdReplyForShardWrites}, for the completed writes of {@link SystemRecordService}. */
     public void holdReplyForSystemRecordWrites() {
         walPositions.adoptSystemRecordPosition();
