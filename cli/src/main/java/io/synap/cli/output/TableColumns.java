@@ -5,9 +5,11 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -21,7 +23,8 @@ public final class TableColumns {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX").withZone(ZoneOffset.UTC);
 
     private final List<Column> columns = new ArrayList<>();
-    private final List<String> booleanColumns = new ArrayList<>();
+    /** By header, which cells make an optional column visible. */
+    private final Map<String, Predicate<Value>> optionalColumns = new HashMap<>();
 
     /** Creates a column for each member, with the member's name as its header. */
     public TableColumns(String... members) {
@@ -66,8 +69,14 @@ public final class TableColumns {
 
     /** Adds a boolean column that is hidden unless it is true in at least one row. */
     public TableColumns flag(String member) {
-        booleanColumns.add(member);
+        optionalColumns.put(member, cell -> !cell.isNull() && cell.flag());
         return column(member);
+    }
+
+    /** Adds a column that is hidden unless at least one row has the member. */
+    public TableColumns optional(String header, String member) {
+        optionalColumns.put(header, cell -> !cell.isNull());
+        return column(header, member);
     }
 
     public void print(CliOutput output, List<Value> rows) {
@@ -76,10 +85,8 @@ public final class TableColumns {
         List<String> headers = columns.stream()
                 .map(Column::header)
                 .filter(header -> output.isJson()
-                        || !booleanColumns.contains(header)
-                        || displayRows.stream()
-                                .map(row -> row.get(header))
-                                .anyMatch(cell -> !cell.isNull() && cell.flag()))
+                        || !optionalColumns.containsKey(header)
+                        || displayRows.stream().map(row -> row.get(header)).anyMatch(optionalColumns.get(header)))
                 .toList();
         output.rows(headers, displayRows);
     }

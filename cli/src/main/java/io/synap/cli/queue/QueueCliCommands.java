@@ -39,6 +39,9 @@ public final class QueueCliCommands {
     static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
 
     static final CliParameter<String> ID = CliParameter.text("ID", "message_id", "");
+    private static final CliParameter<String> OPTIONAL_ID = CliParameter.text("[ID]", "message_id", "");
+    private static final CliParameter<String> MESSAGE_KEY =
+            CliParameter.text("--message-key KEY", "message_key", "Show the newest message with this key.");
     private static final CliParameter<List<String>> IDS = CliParameter.texts("ID...", "ids", "");
     private static final CliArgumentPrefix JOB_TYPE = new CliArgumentPrefix(
             QUEUE,
@@ -77,7 +80,10 @@ public final class QueueCliCommands {
             .instant("due", "due_ms")
             .column("priority")
             .column("deliveries", "deliveries_total")
-            .column("bytes", "payload_length");
+            .column("bytes", "payload_length")
+            .optional("waits for", "waiting_reason")
+            .optional("message key", "message_key")
+            .optional("fairness key", "fairness_key");
     private static final TableColumns DEAD_LETTER_COLUMNS = new TableColumns()
             .column("id", "message_id")
             .column("reason")
@@ -85,6 +91,8 @@ public final class QueueCliCommands {
             .column("deaths")
             .column("deliveries", "deliveries_total")
             .column("bytes", "payload_length")
+            .optional("message key", "message_key")
+            .optional("fairness key", "fairness_key")
             .column("error");
 
     private static final TableColumns HISTORY_COLUMNS =
@@ -149,6 +157,10 @@ public final class QueueCliCommands {
                         "--fairness-every N",
                         "fairness_every",
                         "Every Nth delivery is a message of the lowest priority."))
+                .with(CliParameter.number(
+                        "--fairness-in-flight-max N",
+                        "fairness_in_flight_max",
+                        "Maximum number of unacknowledged messages with the same fairness key; 0 for no limit."))
                 .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
                 .with(CliParameter.time(
                         "--dead-retention TIME", "dead_letter_retention_ms", "Dead letter retention time."))
@@ -173,6 +185,16 @@ public final class QueueCliCommands {
                         "--key KEY",
                         "ordering_key",
                         "Ordering key; messages with the same key are delivered in order."))
+                .with(CliParameter.text(
+                        "--message-key KEY",
+                        "message_key",
+                        "Identifies the message; a second one is not published while the queue has it."))
+                .with(CliParameter.flag(
+                        "--replace", "replace", "Replace the waiting message with this message key."))
+                .with(CliParameter.time(
+                        "--delay-max TIME", "delay_ms_max", "With --replace, the longest total delay."))
+                .with(CliParameter.text(
+                        "--fairness-key KEY", "fairness_key", "A group such as a tenant; groups take turns."))
                 .with(CliParameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."))
                 .with(StdinBatchPublisher.PARAMETERS)
                 .with(CliParameter.flag("--base64", "", "PAYLOAD is base64."))
@@ -247,8 +269,8 @@ public final class QueueCliCommands {
                         "dead"))
                 .lists("queue.messages", MESSAGE_COLUMNS);
         queue.command("show", "Show a message in any state with its payload and history, without receiving it.")
-                .with(QUEUE, ID)
-                .calls("queue.peek", QueueCliCommands::printMessage);
+                .with(QUEUE, OPTIONAL_ID, MESSAGE_KEY)
+                .runs(QueueCliCommands::show);
         queue.command("promote", "Make delayed messages ready at once.", QUEUE, IDS)
                 .calls("queue.promote", CliResultPrinter.batch("promoted"));
         queue.command("remove", "Remove messages in any state by ID.", QUEUE, IDS)
@@ -303,6 +325,13 @@ public final class QueueCliCommands {
         return ExitCodes.OK;
     }
 
+    private static int show(CliInvocation invocation) {
+        if (invocation.has(OPTIONAL_ID) == invocation.has(MESSAGE_KEY)) {
+            throw invocation.usageError("use either ID or --message-key");
+        }
+        return printMessage(invocation, invocation.call("queue.peek"));
+    }
+
     /** Prints a message. The table format adds a timestamp to epoch milliseconds, and has a row per history event. */
     private static int printMessage(CliInvocation invocation, Value message) {
         if (invocation.output().isJson()) {
@@ -328,10 +357,9 @@ public final class QueueCliCommands {
             return StdinBatchPublisher.publish(invocation, "queue.mpublish", "messages", "payload", "messages");
         }
         Value result = invocation.call("queue.publish");
-        String id = result.get("message_id").text();
-        invocation
-                .output()
-                .done(result, result.get("duplicate").flag() ? "duplicate of message " + id : "message " + id);
+        String message = "message " + result.get("message_id").text();
+        String confirmation = result.get("replaced").isNull() ? message : message + ", which replaces the waiting one";
+        invocation.output().done(result, result.get("duplicate").flag() ? "duplicate of " + message : confirmation);
         return ExitCodes.OK;
     }
 

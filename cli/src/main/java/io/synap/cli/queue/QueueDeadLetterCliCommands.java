@@ -30,8 +30,8 @@ final class QueueDeadLetterCliCommands {
     static CliCommand copy() {
         return new CliCommand(
                         "copy",
-                        "Publish an edited copy of a dead letter, with its priority, ordering key and text headers."
-                                + " For a job, start another job of its type with this JSON payload.")
+                        "Publish an edited copy of a dead letter, with its priority, ordering key, fairness key and"
+                                + " text headers. For a job, start another job of its type with this JSON payload.")
                 .with(QueueCliCommands.QUEUE, QueueCliCommands.ID, PAYLOAD, REMOVE)
                 .runs(QueueDeadLetterCliCommands::publishCopy);
     }
@@ -97,8 +97,11 @@ final class QueueDeadLetterCliCommands {
                 .bytes("payload", payload)
                 .number("priority", letter.get("priority").integer())
                 .texts("headers", headers);
-        if (!letter.get("ordering_key").isNull()) {
-            copy.bytes("ordering_key", letter.get("ordering_key").bytes());
+        // The message key stays with the dead letter, of which the copy would otherwise be a duplicate.
+        for (String key : List.of("ordering_key", "fairness_key")) {
+            if (!letter.get(key).isNull()) {
+                copy.bytes(key, letter.get(key).bytes());
+            }
         }
         return CliResultPrinter.done(
                         result -> "message " + result.get("message_id").text())

@@ -43,6 +43,8 @@ final class QueueReceiveCliCommands {
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_deadline_ms")
+            .optional("message key", "message_key")
+            .optional("fairness key", "fairness_key")
             .column("headers", "headers", headers -> headers.members().isEmpty() ? Value.nothing() : headers)
             .column("payload");
 

@@ -138,7 +138,8 @@ public final class ExtensionWiring implements AutoCloseable {
         return current;
     }
 
-    private synchronized SynapClient client() {
+    /** Creates a client with the server's own identity. */
+    synchronized SynapClient client() {
         HandlerDependencies handlerDependencies = handlerDependencies();
         if (endpoint == null) {
             endpoint = new EmbeddedEndpoint(handlerDependencies, () -> CommandMetricsRecorder.NONE, SUBSCRIPTIONS_MAX);

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.client.SynapClient;
 import io.synap.engine.StorageEngine;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.ReplicatedLog;
@@ -44,6 +45,11 @@ public final class ServerInternals {
 
     public static ExtensionHost extensions(SynapServer server) {
         return server.extensions().host();
+    }
+
+    /** The server's own client, which the caller closes. */
+    public static SynapClient ownClient(SynapServer server) {
+        return server.extensions().client();
     }
 
     public static StorageEngine engine(SynapServer server) {

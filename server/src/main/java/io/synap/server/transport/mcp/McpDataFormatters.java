@@ -25,7 +25,7 @@ final class McpDataFormatters {
     private static final Set<String> MINIMAL_TIER_FIELDS =
             Set.of(("key version ttl_ms depth ready in_flight dead_letters message_id receipt state delivery_count"
                             + " payload_length preview preview_base64 room length offset event data data_base64 fields"
-                            + " redelivered queue internal")
+                            + " redelivered queue internal waiting_reason")
                     .split(" ", -1));
 
     /** The fields only in the tier {@code full}. */

@@ -108,7 +108,8 @@ final class McpDataTools {
                                 "queue_get_message",
                                 "queue.peek",
                                 "Returns one message without receiving it. A long payload comes in parts.")
-                        .requires("message_id", "From queue_messages or queue_receive.")
+                        .accepts("message_id", "From queue_messages or queue_receive.")
+                        .accepts("message_key", "The key that it was published with, instead of message_id.")
                         .accepts(integer("offset", OFFSET_DESCRIPTION))
                         .withFormatter((result, input) ->
                                 McpDataFormatters.value(result, "payload", input, CONTINUATION_HINT)),
@@ -118,6 +119,10 @@ final class McpDataTools {
                         .accepts("priority", "From 0 to 9. A higher one is delivered first.")
                         .accepts("delay_ms", "Milliseconds until the message can be received.")
                         .accepts("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
+                        .accepts("message_key", "A second message with this key is dropped while the first exists.")
+                        .accepts("replace", "Replaces the waiting message with this message_key instead.")
+                        .accepts("delay_ms_max", "With replace, the longest total delay in milliseconds.")
+                        .accepts("fairness_key", "A group such as a tenant. Groups take turns.")
                         .withPayloadMapper(
                                 (payload, _) -> dropEmptyIfAlternativeGiven(payload, "payload", "payload_base64"))
                         .withPayloadMapper((payload, _) -> stringifyArrayPayload(payload)));

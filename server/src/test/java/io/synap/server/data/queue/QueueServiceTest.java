@@ -28,6 +28,7 @@ import io.synap.protocol.oplog.QueueOperation.Receipt;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import java.lang.foreign.Arena;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.IntFunction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -58,12 +60,17 @@ final class QueueServiceTest {
     }
 
     private QueueService commands(long memoryMax) {
+        return commands(memoryMax, FeatureLevel.MAX);
+    }
+
+    private QueueService commands(long memoryMax, int featureLevel) {
         DataNode node = new DataNode(
                 engine,
                 null,
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 Clock.fixed(Instant.ofEpochMilli(NOW), ZoneOffset.UTC),
                 new SplittableRandom(1));
+        node.featureLevel().confirm(featureLevel);
         return new QueueService(node.newAccessor(), new QueueLimits(100_000, 3));
     }
 
@@ -315,6 +322,62 @@ final class QueueServiceTest {
             value.copy(0, 50_000, copy);
             assertThat(RawMemory.contentEquals(payload.address(), copy, 50_000)).isTrue();
         }
+    }
+
+    @Test
+    void belowTheirFeatureLevelKeysAreRefusedAndSettingsCanBeSentBack() {
+        QueueService earlier = commands(0, FeatureLevel.MESSAGE_KEYS - 1);
+        Map<QueueSetting, Long> unchanged = Map.of(QueueSetting.FAIRNESS_IN_FLIGHT_MAX, 0L, QueueSetting.PREFETCH, 2L);
+
+        assertThat(earlier.configureForClient(name, ConfigureMode.CREATE, unchanged)
+                        .applied())
+                .isTrue();
+        assertRefused(
+                ErrorCode.FEATURE_NOT_READY,
+                () -> earlier.configureForClient(
+                        name, ConfigureMode.UPDATE, Map.of(QueueSetting.FAIRNESS_IN_FLIGHT_MAX, 1L)));
+        for (QueueMessageField key : List.of(QueueMessageField.MESSAGE_KEY, QueueMessageField.FAIRNESS_KEY)) {
+            earlier.beginPublish(name);
+            earlier.add(name);
+            earlier.add(name, new QueueMessageOptions().set(key, name));
+            assertRefused(ErrorCode.FEATURE_NOT_READY, earlier::publish);
+        }
+        earlier.beginPublish(name);
+        earlier.add(name, new QueueMessageOptions().set(QueueMessageField.REPLACE, 0));
+        assertThat(QueueService.messageId(earlier.publish(), 0)).isEqualTo(1);
+    }
+
+    @Test
+    void fullMemoryAllowsReportsCompletionsAndCancelsAndBoundsLargeReports() {
+        queueService.configure(name, ConfigureMode.CREATE, Map.of(QueueSetting.OUTCOMES_MAX, 9L));
+        queueService.beginPublish(name);
+        for (String key : List.of("completed", "cancelled", "reported")) {
+            queueService.add(name, new QueueMessageOptions().set(QueueMessageField.MESSAGE_KEY, text(key)));
+        }
+        queueService.add(name);
+        queueService.publish();
+        receive("c", 4, 0, false);
+        QueueService full = commands(1);
+        Bytes queue = bytes(QUEUE);
+        Bytes largeResult = bytes("r".repeat(5 << 20));
+        IntFunction<QueueOperation> largeReport =
+                id -> new QueueOperation.Annotate(queue, new QueueOperation.Receipt(id, 1), Bytes.EMPTY, largeResult);
+
+        assertThat(full.execute(largeReport.apply(1)).applied()).isTrue();
+        full.access().refreshClockAndBudget();
+        assertRefused(ErrorCode.OUT_OF_MEMORY, () -> full.execute(largeReport.apply(3)));
+
+        List<QueueOperation> operations = List.of(
+                new QueueOperation.Complete(queue, new QueueOperation.Receipt(3, 1), Bytes.EMPTY, largeResult),
+                new QueueOperation.Annotate(queue, new QueueOperation.Receipt(2, 1), bytes("half"), bytes("{}")),
+                new QueueOperation.Adopt(queue, 4, bytes("adopted"), false, Bytes.EMPTY, Bytes.EMPTY, 0));
+        for (QueueOperation operation : operations) {
+            full.access().refreshClockAndBudget();
+            assertThat(full.execute(operation).applied()).isTrue();
+        }
+        full.beginRemove(name, false);
+        full.addId(2);
+        assertThat(full.executeBatch().applied()).isTrue();
     }
 
     @Test

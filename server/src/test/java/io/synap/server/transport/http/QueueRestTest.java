@@ -80,7 +80,7 @@ final class QueueRestTest {
             POST /api/v1/queues/jobs/messages/2-1/extend {}                              -> 400 INVALID_ARGUMENT
             POST /api/v1/queues/jobs/messages/2/nack {'error':'no'}                      -> 200 {'success':true}
             POST /api/v1/queues/jobs/messages/2-1/ack                                    -> 409 LEASE_LOST
-            GET /api/v1/queues/jobs/messages/2 -> 200 {'message_id':'2','state':'ready','priority':4,'payload_length':9,'delivery_count':1,'deliveries_total':1,'published_ms':#,'ordering_key':'k','headers':{},'error':'no','payload':'{\\'x\\':[1]}','history':[{'event':'nacked','at_ms':#,'delivery':1}]}
+            GET /api/v1/queues/jobs/messages/2 -> 200 {'message_id':'2','state':'ready','waiting_reason':'no_worker','priority':4,'payload_length':9,'delivery_count':1,'deliveries_total':1,'published_ms':#,'ordering_key':'k','headers':{},'error':'no','payload':'{\\'x\\':[1]}','history':[{'event':'nacked','at_ms':#,'delivery':1}]}
             GET /api/v1/queues/jobs/messages/3                                           -> 404 MESSAGE_NOT_FOUND
             POST /api/v1/queues/jobs/messages {'payload':'x','colour':'red'}             -> 400 INVALID_ARGUMENT
             POST /api/v1/queues/jobs/messages {'messages':[{'payload':'x','colour':'red'}]} -> 400 INVALID_ARGUMENT

@@ -182,6 +182,19 @@ final class McpDataToolsTest {
     }
 
     @Test
+    void queueMessageIsReplacedAndFoundByItsKey() {
+        String queue = created("queue");
+        MCP.call("queue_publish", "queue", queue, "payload", "old", "message_key", "k");
+        MCP.call(
+                "queue_publish", "queue", queue, "payload", "new", "message_key", "k", "replace", true, "fairness_key", "t");
+
+        assertThat(MCP.call("queue_get_message", "queue", queue, "message_key", "k")
+                        .path("data")
+                        .toString())
+                .contains("\"payload\":\"new\"", "\"fairness_key\":\"t\"", "\"waiting_reason\":\"no_worker\"");
+    }
+
+    @Test
     void queueReceiveToolWaitsUntilADelayedMessageIsDue() {
         String queue = created("queue");
         MCP.call("queue_publish", "queue", queue, "payload", List.of(1, 2), "delay_ms", 100);
