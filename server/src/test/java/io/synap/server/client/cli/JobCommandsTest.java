@@ -2,7 +2,6 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.cli.output.TableColumns;
 import io.synap.client.job.Job;
 import io.synap.client.work.Worker;
 import io.synap.server.extension.LogServerFixture;
@@ -55,11 +54,13 @@ final class JobCommandsTest {
         run("jobs run TYPE --once later --run-at " + time + " --fairness-key acme --priority 7 --payload [1]");
         run("jobs run TYPE --once now");
 
+        assertThat(server.client().jobs().blocking().getRun(type + ":later").runAt())
+                .contains(time);
         assertThat(run("jobs show TYPE"))
                 .containsPattern("fairness_in_flight_max +2\n")
                 .containsPattern("dedup_window_ms +3600000\n");
         assertThat(run("jobs status TYPE:later --with-payload"))
-                .contains("delay: it is delayed until " + TableColumns.timestamp(time.toEpochMilli()))
+                .contains("delay: it is delayed until <moment>")
                 .containsPattern("priority +7\n")
                 .containsPattern("payload +\\[1]\n");
         assertThat(run("jobs status TYPE:now")).contains("no_worker: no worker is connected");
