@@ -342,7 +342,7 @@ final class QueueKeysTest {
                         text("POST /api/v1/command " + step),
                         text("POST /api/v1/command {'command':'transaction.run','payload':{'commands':[" + step + "]}}"),
                         socket().ask("queue.create", create).toString()))
-                .allSatisfy(reply -> assertThat(reply).contains("only the server changes"));
+                .allSatisfy(reply -> assertThat(reply).contains("NO_PERMISSION"));
         assertThat(ask("GET ~").path("settings")).hasToString(before);
     }
 
