@@ -21,25 +21,20 @@ final class JobCancelWatch {
     private final Caller caller;
     private final JobCallQueue calls;
     private final LeasedMessage<?> message;
-    private final String directRunId;
+    /** Names the message. The job's own id can name a successor, a new job with its key, or the original of a copy. */
+    private final String id;
+
     private final Runnable onCancelled;
     private final Backoff backoff = JobCommands.newBackoff();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile long earlyUntilNanos;
 
-    /**
-     * The id under which the message's run is looked up. The job's own id can name another message: a successor, a new job
-     * with the same key, or the original of a copied message. The watch then continues with {@link #directRunId}.
-     */
-    private volatile String id;
-
     JobCancelWatch(Caller caller, JobCallQueue calls, String type, LeasedMessage<?> message, Runnable onCancelled) {
         this.caller = caller;
         this.calls = calls;
         this.message = message;
-        this.directRunId = JobCommands.directRunId(type, message.delivery());
-        this.id = message.delivery().headers().getOrDefault("job_id", directRunId);
+        this.id = JobCommands.directRunId(type, message.delivery());
         this.onCancelled = onCancelled;
     }
 
@@ -57,25 +52,11 @@ final class JobCancelWatch {
 
     /** Asks the server at once, without a wait. */
     CompletionStage<Void> check() {
-        return check(id);
-    }
-
-    private CompletionStage<Void> check(String runId) {
-        return caller.call(JobCommands.GET_RUN, JobCommands.id(runId)).thenCompose(reply -> {
-            if (!isRunOfMessage(reply) && !runId.equals(directRunId)) {
-                return check(directRunId);
-            }
+        return caller.call(JobCommands.GET_RUN, JobCommands.id(id)).thenAccept(reply -> {
             if (statusOf(reply) == JobStatus.CANCELLED) {
                 onCancelled.run();
             }
-            return CompletableFuture.completedStage(null);
         });
-    }
-
-    private boolean isRunOfMessage(Value run) {
-        String messageId = Long.toString(message.delivery().messageId());
-        return run.get("queue").text().equals(message.delivery().queue())
-                && run.get("message_id").textIfAny().orElse(messageId).equals(messageId);
     }
 
     private static JobStatus statusOf(Value reply) {
@@ -105,10 +86,7 @@ final class JobCancelWatch {
 
     private void onReply(Value reply) {
         JobStatus status = statusOf(reply);
-        if (!isRunOfMessage(reply)) {
-            id = directRunId;
-            sendAfter(backoff.next());
-        } else if (status == JobStatus.CANCELLED) {
+        if (status == JobStatus.CANCELLED) {
             onCancelled.run();
         } else if (status.hasEnded()) {
             // The handler's transaction or another worker has ended it, so it can no longer be cancelled.
@@ -123,21 +101,14 @@ final class JobCancelWatch {
 
     private void onFailure(Throwable failure) {
         if (failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND)) {
-            onNotFound();
+            // A job leaves no run if it is purged or replaced, or if its type is deleted.
+            if (!stopped.isDone() && message.isHeld()) {
+                onCancelled.run();
+            }
         } else if (JobCommands.isTransient(failure)) {
             sendAfter(backoff.next());
         } else if (!stopped.isDone()) {
             LOG.log(System.Logger.Level.DEBUG, "a cancellation of job " + id + " will not reach its handler", failure);
-        }
-    }
-
-    /** A job leaves no run if it is purged or its type is deleted. Its handler is told as after a cancel. */
-    private void onNotFound() {
-        if (!id.equals(directRunId)) {
-            id = directRunId;
-            sendAfter(Duration.ZERO);
-        } else if (!stopped.isDone() && message.isHeld()) {
-            onCancelled.run();
         }
     }
 

@@ -470,6 +470,29 @@ final class JobClientTest {
     }
 
     @Test
+    void newJobWithTheSameKeyDoesNotHideTheCancel() {
+        Jobs<String, String> jobs = declared(remote);
+        RunOptions key = RunOptions.none().key("k");
+        CompletableFuture<String> stage = new CompletableFuture<>();
+        AtomicInteger lookups = new AtomicInteger();
+        ClientOptions options = new ClientOptions().endpoint("127.0.0.1:" + server.port());
+        options.observer(command -> {
+            lookups.addAndGet(command.name().equals("jobs.get_run") ? 1 : 0);
+            return failure -> {};
+        });
+        try (SynapClient client = SynapClient.connect(options);
+                Worker _ = client.jobs().worker(type).handleAsyncWithResult(job -> {
+                    jobs.blocking().cancel(job.id());
+                    jobs.blocking().run(type, "2", key.delay(Duration.ofHours(1)));
+                    return stage;
+                })) {
+            jobs.blocking().run(type, "1", key);
+            until(stage::isCancelled);
+        }
+        assertThat(lookups).hasValue(1);
+    }
+
+    @Test
     void purgeTellsTheHandlerLikeACancel() {
         Jobs<String, String> jobs = declared(remote);
         CompletableFuture<String> stage = new CompletableFuture<>();
