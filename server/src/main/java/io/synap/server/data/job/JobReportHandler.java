@@ -136,17 +136,17 @@ final class JobReportHandler implements CommandHandler {
         long block = JobQueues.findByMessageId(queue, report.messageId());
         JobRun run = read(report, queue, block);
         long remainingMillis = block == 0 ? 0 : QueueMessageBlock.leaseDeadline(block) - context.access.now();
-        context.queueService.beginExtend(
-                context.queues.nameOf(report.type()),
-                Math.clamp(remainingMillis, queue.setting(QueueSetting.LEASE_MILLIS), QueueSetting.MILLIS_MAX));
+        long leaseMillis =
+                Math.clamp(remainingMillis, queue.setting(QueueSetting.LEASE_MILLIS), QueueSetting.MILLIS_MAX);
+        JobProgress progress = report.applyTo(run.attempt().progress());
+        // This write comes first, because only the first one of a transaction is refused for lack of memory.
+        if (report.hasProgress() || report.result().length() > 0) {
+            check(context.queueService.execute(new QueueOperation.Annotate(
+                    queueName(report), report.receipt(), Bytes.of(progress.encode()), report.result())));
+        }
+        context.queueService.beginExtend(context.queues.nameOf(report.type()), leaseMillis);
         context.queueService.addDelivery(report.messageId(), report.delivery());
         check(context.queueService.executeBatch());
-        if (!report.hasProgress() && report.result().length() == 0) {
-            return run;
-        }
-        JobProgress progress = report.applyTo(run.attempt().progress());
-        check(context.queueService.execute(new QueueOperation.Annotate(
-                queueName(report), report.receipt(), Bytes.of(progress.encode()), report.result())));
         return run.withProgress(progress);
     }
 

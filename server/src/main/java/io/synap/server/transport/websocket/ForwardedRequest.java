@@ -123,11 +123,11 @@ final class ForwardedRequest {
 
     /**
      * Returns whether a standalone server would reply to this request before it starts the next one. That excludes
-     * blocking commands, and log analysis reads, which run on other threads.
+     * commands that wait, and log analysis reads, which run on other threads.
      */
     boolean isSequential() {
         CommandSpec command = call.command();
-        return command == null || writes(call) || (!command.mayBlock() && command.family() != CommandFamily.LOGS);
+        return command == null || writes(call) || (!call.mayWait() && command.family() != CommandFamily.LOGS);
     }
 
     /**

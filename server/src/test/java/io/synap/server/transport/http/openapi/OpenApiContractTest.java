@@ -52,8 +52,8 @@ final class OpenApiContractTest {
     private static final String KEY = "the-key-of-the-contract-test";
 
     /** Matches errors that reject a field only in combination with another field of the example. */
-    private static final Pattern COMBINATION =
-            Pattern.compile("excludes|exceeds '|a second time|only one bound|go with the type|belongs in each item");
+    private static final Pattern COMBINATION = Pattern.compile(
+            "excludes|exceeds '|needs 'replace'|a second time|only one bound|go with the type|belongs in each item");
 
     private static final Content NOTHING = Content.of("");
 
