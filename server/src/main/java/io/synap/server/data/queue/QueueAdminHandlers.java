@@ -64,8 +64,8 @@ final class QueueAdminHandlers {
     private void createOrUpdate(CommandCall call) {
         adapter.readQueue(call);
         JsonObjectReader payload = call.payload();
-        QueueFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(QueueFields.CONFIG, setting));
-        JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
+        QueueSettingFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(QueueSettingFields.CONFIG, setting));
+        JsonObjectReader settings = payload.has(QueueSettingFields.CONFIG) ? payload.object(QueueSettingFields.CONFIG) : payload;
         ConfigureMode mode = payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER;
         boolean created = applySettings(call, settings, mode);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);

@@ -25,7 +25,6 @@ import static io.synap.server.core.command.DeliveryFields.RATE_PER_SECOND;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
 import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
-import static io.synap.server.data.queue.QueueFields.COMPATIBLE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.CONSUMER_ID;
 import static io.synap.server.data.queue.QueueFields.DELAY_MS;
 import static io.synap.server.data.queue.QueueFields.IDS;
@@ -34,7 +33,6 @@ import static io.synap.server.data.queue.QueueFields.MESSAGE_ID;
 import static io.synap.server.data.queue.QueueFields.NAME;
 import static io.synap.server.data.queue.QueueFields.NEW_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.QUEUE;
-import static io.synap.server.data.queue.QueueFields.QUEUE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.QUEUE_STATS;
 import static io.synap.server.data.queue.QueueFields.RECEIPT_ARGUMENTS;
 import static io.synap.server.data.queue.QueueFields.RECEIVED_MESSAGE;
@@ -42,7 +40,9 @@ import static io.synap.server.data.queue.QueueFields.RECEIVE_COUNT_MAX;
 import static io.synap.server.data.queue.QueueFields.RELEASE;
 import static io.synap.server.data.queue.QueueFields.REQUEUE;
 import static io.synap.server.data.queue.QueueFields.RESPONSE_PAYLOAD_FORMAT;
-import static io.synap.server.data.queue.QueueFields.SETTINGS;
+import static io.synap.server.data.queue.QueueSettingFields.COMPATIBLE_SETTINGS;
+import static io.synap.server.data.queue.QueueSettingFields.QUEUE_SETTINGS;
+import static io.synap.server.data.queue.QueueSettingFields.SETTINGS;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
@@ -82,13 +82,13 @@ public final class QueueDescriptors {
                                     + " format."),
                     QueueFields.PRIORITY.orNull(),
                     QueueFields.RETRY_COUNT.orNull(),
-                    QueueFields.MAX_RETRIES.orNull(),
+                    QueueSettingFields.MAX_RETRIES.orNull(),
                     field("headers", anyOf(mapOf(STRING), JsonType.NULL), "The headers of the message."),
                     optional(
                             RECEIPT.orNull(),
                             DeliveryFields.DELIVERY_COUNT.orNull(),
                             DeliveryFields.REDELIVERED,
-                            QueueFields.MAX_DELIVERIES.orNull(),
+                            QueueSettingFields.MAX_DELIVERIES.orNull(),
                             QueueFields.PUBLISHED_MS.orNull(),
                             QueueFields.LEASE_DEADLINE_MS.orNull()));
 
@@ -263,7 +263,7 @@ public final class QueueDescriptors {
                     .query(optional(RESPONSE_PAYLOAD_FORMAT)))
             .route(PEEK_BY_KEY_ROUTE);
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
-            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
+            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueSettingFields.CONFIG, QueueFields.NX, NAME))
             .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)
@@ -312,13 +312,13 @@ public final class QueueDescriptors {
             .route(CommandRoute.delete("/api/v1/queues/{queue}").withStatus(204))
             .route(CommandRoute.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Pauses the delivery of messages.")
-            .returns(SUCCESS, QueueFields.PAUSED)
+            .returns(SUCCESS, QueueSettingFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
             .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Resumes the delivery of messages.")
-            .returns(SUCCESS, QueueFields.PAUSED)
+            .returns(SUCCESS, QueueSettingFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
             .with(CommandTrait.IN_TRANSACTION)

@@ -16,6 +16,12 @@ import static io.synap.server.core.command.DeliveryFields.CONSUMER;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
+import static io.synap.server.data.queue.QueueSettingFields.ACK_DEADLINE_SECS;
+import static io.synap.server.data.queue.QueueSettingFields.LEASE_MS;
+import static io.synap.server.data.queue.QueueSettingFields.MAX_DELIVERIES;
+import static io.synap.server.data.queue.QueueSettingFields.MAX_RETRIES;
+import static io.synap.server.data.queue.QueueSettingFields.PAUSED;
+import static io.synap.server.data.queue.QueueSettingFields.SETTINGS;
 
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
@@ -43,18 +49,12 @@ final class QueueFields {
             .oneOf("auto", "json");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
     static final Field HEADERS = map("headers", STRING, "String headers that the server stores with the message.");
-    static final Field MAX_RETRIES =
-            integer("max_retries", "One less than max_deliveries.").superseded();
     static final Field PRIORITY = integer("priority", "Messages with a higher priority are delivered first.")
             .range(0, 9);
     static final Field DELAY_MS =
             integer("delay_ms", "The delay before the message can be received.").range(0, QueueSetting.MILLIS_MAX);
     static final Field TTL_MS = integer("ttl_ms", "The time after which the message becomes a dead letter.")
             .range(1, QueueSetting.MILLIS_MAX);
-    static final Field MAX_DELIVERIES = setting(
-            QueueSetting.MAX_DELIVERIES,
-            "max_deliveries",
-            "The number of failed deliveries after which a message becomes a dead letter.");
     static final Field DEDUP_ID = string("dedup_id", "A second message with this id is not published.")
             .range(1, 256);
     static final Field ORDERING_KEY = string(
@@ -76,10 +76,6 @@ final class QueueFields {
             .atLeast(1);
     static final Field RESPONSE_PAYLOAD_FORMAT =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64", "json");
-    static final Field LEASE_MS = setting(
-            QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
-    static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, instead of lease_ms.")
-            .superseded();
     static final Field KEEP_LONGER = flag("keep_longer", "Never shorten the current lease. Requires a single receipt.");
     static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
     static final Field ID = string(
@@ -87,62 +83,6 @@ final class QueueFields {
     static final Field DELAY_SECS =
             integer("delay_secs", "The delay in seconds, instead of delay_ms.").superseded();
     static final Field REQUEUE = flag("requeue", "If false, the message is dead-lettered instead of requeued.");
-    static final Field MAX_DEPTH =
-            setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
-    static final Field MAX_BYTES =
-            setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
-    static final Field OVERFLOW = string(
-                    "overflow", "Whether a full queue refuses new messages, or dead-letters the oldest.")
-            .oneOf("reject", "drop_oldest");
-    static final Field DEFAULT_PRIORITY =
-            setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
-    static final Field PREFETCH = setting(
-            QueueSetting.PREFETCH,
-            "prefetch",
-            "The maximum number of unacknowledged messages of a consumer; 0 for no limit.");
-    static final Field MESSAGE_TTL_MS =
-            setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The TTL of messages; 0 for no limit.");
-    static final Field DEDUP_WINDOW_MS =
-            setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "The deduplication window of a dedup_id.");
-    static final Field BACKOFF_MIN_MS =
-            setting(QueueSetting.BACKOFF_MIN_MILLIS, "backoff_min_ms", "The first backoff; 0 for none.");
-    static final Field BACKOFF_MAX_MS =
-            setting(QueueSetting.BACKOFF_MAX_MILLIS, "backoff_max_ms", "The longest backoff.");
-    static final Field FAIRNESS_EVERY = setting(
-            QueueSetting.FAIRNESS_EVERY,
-            "fairness_every",
-            "Every Nth delivery takes a message of the lowest priority; 0 for never.");
-    static final Field DEAD_LETTER_RETENTION_MS = setting(
-            QueueSetting.DEAD_LETTER_RETENTION_MILLIS,
-            "dead_letter_retention_ms",
-            "How long a dead letter is kept; 0 for no limit.");
-    static final Field IN_FLIGHT_MAX = setting(
-            QueueSetting.IN_FLIGHT_MAX,
-            "in_flight_max",
-            "The maximum number of unacknowledged messages of all consumers together; 0 for no limit.");
-    static final Field RATE_MAX = setting(
-            QueueSetting.RATE_MAX,
-            "rate_max",
-            "The maximum number of deliveries to all consumers in any window of rate_period_ms; 0 for no limit.");
-    static final Field RATE_PERIOD_MS =
-            setting(QueueSetting.RATE_PERIOD_MILLIS, "rate_period_ms", "The period of rate_max; 1000 by default.");
-    static final Field FAIRNESS_IN_FLIGHT_MAX = setting(
-            QueueSetting.FAIRNESS_IN_FLIGHT_MAX,
-            "fairness_in_flight_max",
-            "The maximum number of unacknowledged messages with the same fairness_key; 0 for no limit.");
-    /** The choices are in the order of the setting's values, which start at 1. */
-    static final Field JOB_HANDLER = string("job_handler", "What runs the queue's jobs. Only the server changes it.")
-            .oneOf("worker", "webhook", "builtin");
-
-    static final Field OUTCOMES_MAX =
-            integer("outcomes_max", "The number of ended jobs that the queue keeps. Only the server changes it.");
-    static final Field OUTCOME_TTL_MS =
-            integer("outcome_ttl_ms", "How long the queue keeps an ended job. Only the server changes it.");
-    static final Field OUTCOME_BYTES_MAX =
-            integer("outcome_bytes_max", "The maximum size of the ended jobs. Only the server changes it.");
-    static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
-    static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
-    static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
     static final Field NX = flag("nx", "Fail if the queue exists.");
     static final Field NAME = QUEUE.named("name");
     static final Field PREVIEW = flag("preview", "Add the start of each payload.");
@@ -224,31 +164,6 @@ final class QueueFields {
     static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
     static final FieldSchema RECEIPT_ARGUMENTS = optional(
             RECEIPT, MESSAGE_ID, RECEIPTS, IDS.about("The same as receipts.").superseded());
-    static final FieldSchema QUEUE_SETTINGS = type(
-            "QueueSettings",
-            MAX_DEPTH,
-            MAX_BYTES,
-            OVERFLOW,
-            LEASE_MS,
-            MAX_DELIVERIES,
-            DEFAULT_PRIORITY,
-            PREFETCH,
-            MESSAGE_TTL_MS,
-            DEDUP_WINDOW_MS,
-            BACKOFF_MIN_MS,
-            BACKOFF_MAX_MS,
-            FAIRNESS_EVERY,
-            DeliveryFields.DEAD_LETTERS_MAX,
-            DEAD_LETTER_RETENTION_MS,
-            PAUSED,
-            IN_FLIGHT_MAX,
-            RATE_MAX,
-            RATE_PERIOD_MS,
-            FAIRNESS_IN_FLIGHT_MAX,
-            optional(JOB_HANDLER, OUTCOMES_MAX, OUTCOME_TTL_MS, OUTCOME_BYTES_MAX));
-    static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
-    static final FieldSchema ALL_SETTINGS = optional(QUEUE_SETTINGS, COMPATIBLE_SETTINGS);
-    static final Field CONFIG = field("config", ALL_SETTINGS, "The settings, in an object of their own.");
     static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
             optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE),
             LEASE,
@@ -312,7 +227,6 @@ final class QueueFields {
                     PAYLOAD_BASE64,
                     CommonCommandFields.ENCODING,
                     HEADERS_BASE64));
-    static final Field SETTINGS = field("settings", QUEUE_SETTINGS, "The settings of the queue.");
     static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CommonCommandFields.CREATED, SETTINGS);
     private static final FieldSchema LISTED_MESSAGE = type(
             "ListedMessage",
@@ -374,10 +288,6 @@ final class QueueFields {
             optional(DeliveryFields.INTERNAL, JOB_TYPE));
 
     private QueueFields() {}
-
-    private static Field setting(QueueSetting setting, String name, String description) {
-        return integer(name, description).range(setting.min(), setting.max());
-    }
 
     private static Field counter(String name) {
         return integer(name, "The cumulative count since the queue was created.");

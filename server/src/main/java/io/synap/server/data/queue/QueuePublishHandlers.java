@@ -104,13 +104,13 @@ final class QueuePublishHandlers {
             }
         }
         // The hivellm/synap-compatible API counts retries instead of deliveries.
-        if (message.has(QueueFields.MAX_RETRIES)) {
+        if (message.has(QueueSettingFields.MAX_RETRIES)) {
             if (message.has(QueueMessageField.MAX_DELIVERIES.jsonName())) {
                 throw JsonObjectReader.invalid("'max_deliveries' and 'max_retries' exclude each other");
             }
             options.set(
                     QueueMessageField.MAX_DELIVERIES,
-                    QueueSettingsJsonParser.retriesToDeliveries(message.integer(QueueFields.MAX_RETRIES)));
+                    QueueSettingsJsonParser.retriesToDeliveries(message.integer(QueueSettingFields.MAX_RETRIES)));
         }
         addHeaders(message);
         adapter.queueService().add(payload, options);

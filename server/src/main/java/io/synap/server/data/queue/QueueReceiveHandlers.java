@@ -97,13 +97,13 @@ final class QueueReceiveHandlers {
 
     /** The length of the lease in milliseconds; 0 for the queue's setting. */
     static long leaseMillis(RequestParameters arguments) {
-        boolean inSeconds = arguments.has(QueueFields.ACK_DEADLINE_SECS);
-        if (!arguments.has(QueueFields.LEASE_MS) && !inSeconds) {
+        boolean inSeconds = arguments.has(QueueSettingFields.ACK_DEADLINE_SECS);
+        if (!arguments.has(QueueSettingFields.LEASE_MS) && !inSeconds) {
             return 0;
         }
         long leaseMillis = inSeconds
-                ? QueueSettingsJsonParser.secondsToMillis(arguments.integer(QueueFields.ACK_DEADLINE_SECS))
-                : arguments.integer(QueueFields.LEASE_MS);
+                ? QueueSettingsJsonParser.secondsToMillis(arguments.integer(QueueSettingFields.ACK_DEADLINE_SECS))
+                : arguments.integer(QueueSettingFields.LEASE_MS);
         if (!QueueSetting.LEASE_MILLIS.allows(leaseMillis)) {
             throw JsonObjectReader.invalid("the lease must be from 1 to " + QueueSetting.MILLIS_MAX + " milliseconds");
         }

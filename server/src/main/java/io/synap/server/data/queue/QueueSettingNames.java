@@ -18,29 +18,29 @@ public final class QueueSettingNames {
 
     public static String of(QueueSetting setting) {
         return switch (setting) {
-            case MAX_DEPTH -> QueueFields.MAX_DEPTH.name();
-            case MAX_BYTES -> QueueFields.MAX_BYTES.name();
-            case OVERFLOW -> QueueFields.OVERFLOW.name();
-            case LEASE_MILLIS -> QueueFields.LEASE_MS.name();
-            case MAX_DELIVERIES -> QueueFields.MAX_DELIVERIES.name();
-            case DEFAULT_PRIORITY -> QueueFields.DEFAULT_PRIORITY.name();
-            case PREFETCH -> QueueFields.PREFETCH.name();
-            case MESSAGE_TTL_MILLIS -> QueueFields.MESSAGE_TTL_MS.name();
-            case DEDUP_WINDOW_MILLIS -> QueueFields.DEDUP_WINDOW_MS.name();
-            case BACKOFF_MIN_MILLIS -> QueueFields.BACKOFF_MIN_MS.name();
-            case BACKOFF_MAX_MILLIS -> QueueFields.BACKOFF_MAX_MS.name();
-            case FAIRNESS_EVERY -> QueueFields.FAIRNESS_EVERY.name();
+            case MAX_DEPTH -> QueueSettingFields.MAX_DEPTH.name();
+            case MAX_BYTES -> QueueSettingFields.MAX_BYTES.name();
+            case OVERFLOW -> QueueSettingFields.OVERFLOW.name();
+            case LEASE_MILLIS -> QueueSettingFields.LEASE_MS.name();
+            case MAX_DELIVERIES -> QueueSettingFields.MAX_DELIVERIES.name();
+            case DEFAULT_PRIORITY -> QueueSettingFields.DEFAULT_PRIORITY.name();
+            case PREFETCH -> QueueSettingFields.PREFETCH.name();
+            case MESSAGE_TTL_MILLIS -> QueueSettingFields.MESSAGE_TTL_MS.name();
+            case DEDUP_WINDOW_MILLIS -> QueueSettingFields.DEDUP_WINDOW_MS.name();
+            case BACKOFF_MIN_MILLIS -> QueueSettingFields.BACKOFF_MIN_MS.name();
+            case BACKOFF_MAX_MILLIS -> QueueSettingFields.BACKOFF_MAX_MS.name();
+            case FAIRNESS_EVERY -> QueueSettingFields.FAIRNESS_EVERY.name();
             case DEAD_LETTERS_MAX -> DeliveryFields.DEAD_LETTERS_MAX.name();
-            case DEAD_LETTER_RETENTION_MILLIS -> QueueFields.DEAD_LETTER_RETENTION_MS.name();
-            case PAUSED -> QueueFields.PAUSED.name();
-            case IN_FLIGHT_MAX -> QueueFields.IN_FLIGHT_MAX.name();
-            case RATE_MAX -> QueueFields.RATE_MAX.name();
-            case RATE_PERIOD_MILLIS -> QueueFields.RATE_PERIOD_MS.name();
-            case FAIRNESS_IN_FLIGHT_MAX -> QueueFields.FAIRNESS_IN_FLIGHT_MAX.name();
-            case JOB_HANDLER -> QueueFields.JOB_HANDLER.name();
-            case OUTCOMES_MAX -> QueueFields.OUTCOMES_MAX.name();
-            case OUTCOME_TTL_MILLIS -> QueueFields.OUTCOME_TTL_MS.name();
-            case OUTCOME_BYTES_MAX -> QueueFields.OUTCOME_BYTES_MAX.name();
+            case DEAD_LETTER_RETENTION_MILLIS -> QueueSettingFields.DEAD_LETTER_RETENTION_MS.name();
+            case PAUSED -> QueueSettingFields.PAUSED.name();
+            case IN_FLIGHT_MAX -> QueueSettingFields.IN_FLIGHT_MAX.name();
+            case RATE_MAX -> QueueSettingFields.RATE_MAX.name();
+            case RATE_PERIOD_MILLIS -> QueueSettingFields.RATE_PERIOD_MS.name();
+            case FAIRNESS_IN_FLIGHT_MAX -> QueueSettingFields.FAIRNESS_IN_FLIGHT_MAX.name();
+            case JOB_HANDLER -> QueueSettingFields.JOB_HANDLER.name();
+            case OUTCOMES_MAX -> QueueSettingFields.OUTCOMES_MAX.name();
+            case OUTCOME_TTL_MILLIS -> QueueSettingFields.OUTCOME_TTL_MS.name();
+            case OUTCOME_BYTES_MAX -> QueueSettingFields.OUTCOME_BYTES_MAX.name();
         };
     }
 
@@ -75,7 +75,7 @@ public final class QueueSettingNames {
 
     /** Parses a value of {@link QueueSetting#JOB_HANDLER}. */
     static long jobHandler(String text) {
-        int index = QueueFields.JOB_HANDLER.choices().indexOf(text);
+        int index = QueueSettingFields.JOB_HANDLER.choices().indexOf(text);
         if (index < 0) {
             throw invalid("'job_handler' must be worker, webhook or builtin");
         }
@@ -84,7 +84,7 @@ public final class QueueSettingNames {
 
     /** The name of a value of {@link QueueSetting#JOB_HANDLER} other than 0. */
     static String jobHandler(long value) {
-        return QueueFields.JOB_HANDLER.choices().get((int) value - 1);
+        return QueueSettingFields.JOB_HANDLER.choices().get((int) value - 1);
     }
 
     private static SynapException invalid(String message) {

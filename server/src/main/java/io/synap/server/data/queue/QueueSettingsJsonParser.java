@@ -38,21 +38,21 @@ final class QueueSettingsJsonParser {
      * counts retries instead of deliveries.
      */
     private static void readCompat(JsonObjectReader fields, Map<QueueSetting, Long> changes) {
-        long leaseSeconds = fields.integer(QueueFields.ACK_DEADLINE_SECS, 0);
+        long leaseSeconds = fields.integer(QueueSettingFields.ACK_DEADLINE_SECS, 0);
         if (leaseSeconds != 0) {
             QueueSettingNames.put(
                     changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", secondsToMillis(leaseSeconds));
         }
-        if (fields.has(QueueFields.DEFAULT_MAX_RETRIES)) {
+        if (fields.has(QueueSettingFields.DEFAULT_MAX_RETRIES)) {
             QueueSettingNames.put(
                     changes,
                     QueueSetting.MAX_DELIVERIES,
                     "default_max_retries",
-                    retriesToDeliveries(fields.integer(QueueFields.DEFAULT_MAX_RETRIES)));
+                    retriesToDeliveries(fields.integer(QueueSettingFields.DEFAULT_MAX_RETRIES)));
         }
-        if (fields.has(QueueFields.PREFETCH_LIMIT)) {
+        if (fields.has(QueueSettingFields.PREFETCH_LIMIT)) {
             QueueSettingNames.put(
-                    changes, QueueSetting.PREFETCH, "prefetch_limit", fields.integer(QueueFields.PREFETCH_LIMIT));
+                    changes, QueueSetting.PREFETCH, "prefetch_limit", fields.integer(QueueSettingFields.PREFETCH_LIMIT));
         }
     }
 
