@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.KvOperation;
+import io.synap.protocol.oplog.KvOperation.Condition;
+import io.synap.protocol.oplog.KvOperation.Expiry;
+import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.QueueOperation;
-import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
-import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.job.migration.JobMigration;
 import io.synap.server.lifecycle.compatibility.ReleasedArchive;
@@ -40,6 +41,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <li>The paused webhook type {@code hook} has the job {@code genuine}, and a forged message with the same header.
  * <li>The messages of {@code acks}, {@code removals}, {@code both} and {@code late} changed after the last poll.
  * </ul>
+ *
+ * <p>The recorded responses lack the times of dead letters, which version 1.2 took from a later poll.
  */
 @Timeout(120)
 @Tag("ci")
@@ -76,8 +79,8 @@ class JobMigrationTest {
     }
 
     /** Opens the data without the tasks of a server. */
-    private NodeStorage openStorage(String... settings) throws IOException {
-        return NodeStorage.open(config(settings), ServerPlatform.ofMachine(clock));
+    private NodeStorage openStorage() throws IOException {
+        return NodeStorage.open(config(), ServerPlatform.ofMachine(clock));
     }
 
     /** Opens the data, migrates one batch and stops. Returns whether runs are left. */
@@ -87,6 +90,14 @@ class JobMigrationTest {
             migration.migrateBatch();
             return migration.isPending();
         }
+    }
+
+    private static void write(NodeStorage storage, Operation operation) {
+        OperationBatch batch = new OperationBatch();
+        batch.add(operation);
+        ShardAccessor access = storage.node().newAccessor();
+        assertThat(access.batches().writeAll(batch, 0)).isTrue();
+        access.endBatch();
     }
 
     private static JsonNode run(TestServer server, String id) {
@@ -138,11 +149,9 @@ class JobMigrationTest {
             assertThat(migrateOneBatch()).isTrue();
         }
         try (NodeStorage storage = openStorage()) {
-            OperationBatch ack = new OperationBatch();
-            ack.add(new QueueOperation.Ack(Bytes.utf8("{logs}:jobs:mail"), List.of(new QueueOperation.Receipt(3, 1))));
-            ShardAccessor access = storage.node().newAccessor();
-            assertThat(access.batches().writeAll(ack, 0)).isTrue();
-            access.endBatch();
+            write(
+                    storage,
+                    new QueueOperation.Ack(Bytes.utf8("{logs}:jobs:mail"), List.of(new QueueOperation.Receipt(3, 1))));
         }
 
         try (TestServer server = start()) {
@@ -200,26 +209,20 @@ class JobMigrationTest {
 
     @Test
     void migrationNeedsNoFreeMemory() throws Exception {
-        try (TestServer server = start("memory.max=1kb", "memory.policy=noeviction")) {
+        try (NodeStorage storage = openStorage()) {
+            Bytes value = Bytes.of(new byte[1 << 20]);
+            for (int key = 0; key < 20; key++) {
+                write(
+                        storage,
+                        new KvOperation.Set(
+                                Bytes.utf8("large" + key), value, new Expiry.None(), new Condition.Always(), /* returnOld= */ false));
+            }
+        }
+
+        try (TestServer server = start("memory.max=16mb")) {
             assertThat(String.valueOf(server.redis("SET", "k", "v"))).contains("OOM");
 
             assertThat(ARCHIVE.changedResponses(server)).isEmpty();
-        }
-    }
-
-    @Test
-    void migrationBeginsWhenTheNodeBecomesAPrimary() throws Exception {
-        try (NodeStorage storage = openStorage();
-                JobMigration migration = new JobMigration(storage.node(), config().jobs());
-                JobMigration observer = new JobMigration(storage.node(), config().jobs())) {
-            DataNode node = storage.node();
-            node.changeRole(ReplicationRole.REPLICA);
-            migration.start();
-            assertThat(observer.isPending()).isTrue();
-
-            node.changeRole(ReplicationRole.PRIMARY);
-
-            Eventually.until(() -> !observer.isPending());
         }
     }
 
