@@ -124,6 +124,7 @@ final class QueueClientTest {
                 .deadLettersMax(77)
                 .deadLetterRetention(Duration.ofHours(1))
                 .inFlightMax(5)
+                .fairnessInFlightMax(3)
                 .rateMax(100)
                 .ratePeriod(Duration.ofSeconds(2))
                 .paused(false);

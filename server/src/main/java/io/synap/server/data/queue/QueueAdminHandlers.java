@@ -2,6 +2,7 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.QueueOperation.ConfigureMode;
@@ -64,8 +65,9 @@ final class QueueAdminHandlers {
     private void createOrUpdate(CommandCall call) {
         adapter.readQueue(call);
         JsonObjectReader payload = call.payload();
-        QueueSettingFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(QueueSettingFields.CONFIG, setting));
-        JsonObjectReader settings = payload.has(QueueSettingFields.CONFIG) ? payload.object(QueueSettingFields.CONFIG) : payload;
+        Field config = QueueSettingFields.CONFIG;
+        QueueSettingFields.ALL_SETTINGS.fields().forEach(setting -> payload.refuseBoth(config, setting));
+        JsonObjectReader settings = payload.has(config) ? payload.object(config) : payload;
         ConfigureMode mode = payload.flag(QueueFields.NX) ? ConfigureMode.CREATE : ConfigureMode.EITHER;
         boolean created = applySettings(call, settings, mode);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);

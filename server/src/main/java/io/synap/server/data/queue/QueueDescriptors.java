@@ -253,6 +253,7 @@ public final class QueueDescriptors {
                     .requestBody(RECEIPTS, LEASE)
                     .returns(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
+            .pathVariables(QueueFields.ID, QueueFields.MESSAGE_KEY.withType(STRING).about("The message key."))
             .takes(optional(
                     MESSAGE_ID,
                     QueueFields.MESSAGE_KEY.about("Return the newest message with this key, instead of message_id."),
@@ -263,7 +264,10 @@ public final class QueueDescriptors {
                     .query(optional(RESPONSE_PAYLOAD_FORMAT)))
             .route(PEEK_BY_KEY_ROUTE);
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
-            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueSettingFields.CONFIG, QueueFields.NX, NAME))
+            .takes(
+                    optional(QUEUE_SETTINGS),
+                    COMPATIBLE_SETTINGS,
+                    optional(QueueSettingFields.CONFIG, QueueFields.NX, NAME))
             .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)

@@ -16,7 +16,8 @@ public enum QueueMessageField {
     PRIORITY(QueueFields.PRIORITY, "PRIORITY", QueueOperationCodec.HAS_PRIORITY, Encoding.BYTE),
     DELAY(QueueFields.DELAY_MS, "DELAY", QueueOperationCodec.HAS_DELAY, Encoding.LONG),
     TTL(QueueFields.TTL_MS, "TTL", QueueOperationCodec.HAS_TTL, Encoding.LONG),
-    MAX_DELIVERIES(QueueSettingFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueOperationCodec.HAS_MAX_DELIVERIES, Encoding.INT),
+    MAX_DELIVERIES(
+            QueueSettingFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueOperationCodec.HAS_MAX_DELIVERIES, Encoding.INT),
     DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueOperationCodec.HAS_DEDUP_ID, Encoding.TEXT),
     ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueOperationCodec.HAS_ORDERING_KEY, Encoding.TEXT),
     MESSAGE_KEY(QueueFields.MESSAGE_KEY, "MESSAGEKEY", QueueMessageExtension.HAS_KEY << Byte.SIZE, Encoding.TEXT),

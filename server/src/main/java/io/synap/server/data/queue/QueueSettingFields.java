@@ -1,6 +1,5 @@
 package io.synap.server.data.queue;
 
-import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;

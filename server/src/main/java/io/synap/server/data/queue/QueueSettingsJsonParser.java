@@ -52,7 +52,10 @@ final class QueueSettingsJsonParser {
         }
         if (fields.has(QueueSettingFields.PREFETCH_LIMIT)) {
             QueueSettingNames.put(
-                    changes, QueueSetting.PREFETCH, "prefetch_limit", fields.integer(QueueSettingFields.PREFETCH_LIMIT));
+                    changes,
+                    QueueSetting.PREFETCH,
+                    "prefetch_limit",
+                    fields.integer(QueueSettingFields.PREFETCH_LIMIT));
         }
     }
 

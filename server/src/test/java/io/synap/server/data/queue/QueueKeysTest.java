@@ -50,7 +50,11 @@ final class QueueKeysTest {
     @BeforeAll
     void start() throws IOException {
         List<String> settings = List.of(
-                "persistence.enabled=false", "http.port=0", "resp.port=0", "metrics.host=false", "server.event_loops=4");
+                "persistence.enabled=false",
+                "http.port=0",
+                "resp.port=0",
+                "metrics.host=false",
+                "server.event_loops=4");
         server = TestServer.of(ServerInternals.startWithEngineClock(SynapConfig.load(null, Map.of(), settings), clock));
     }
 
@@ -328,7 +332,8 @@ final class QueueKeysTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"'job_handler':'builtin'", "'outcomes_max':0", "'outcome_ttl_ms':1", "'outcome_bytes_max':1"})
+    @ValueSource(
+            strings = {"'job_handler':'builtin'", "'outcomes_max':0", "'outcome_ttl_ms':1", "'outcome_bytes_max':1"})
     void noClientChangesASettingOfTheServer(String setting) throws Exception {
         makeJobQueue();
         String before = ask("GET ~").path("settings").toString();
@@ -340,7 +345,8 @@ final class QueueKeysTest {
                         text("PATCH ~ {" + setting + "}"),
                         text("POST /queue/" + queue + " {'config':{" + setting + "}}"),
                         text("POST /api/v1/command " + step),
-                        text("POST /api/v1/command {'command':'transaction.run','payload':{'commands':[" + step + "]}}"),
+                        text("POST /api/v1/command {'command':'transaction.run','payload':{'commands':[" + step
+                                + "]}}"),
                         socket().ask("queue.create", create).toString()))
                 .allSatisfy(reply -> assertThat(reply).contains("NO_PERMISSION"));
         assertThat(ask("GET ~").path("settings")).hasToString(before);

@@ -186,7 +186,17 @@ final class McpDataToolsTest {
         String queue = created("queue");
         MCP.call("queue_publish", "queue", queue, "payload", "old", "message_key", "k");
         MCP.call(
-                "queue_publish", "queue", queue, "payload", "new", "message_key", "k", "replace", true, "fairness_key", "t");
+                "queue_publish",
+                "queue",
+                queue,
+                "payload",
+                "new",
+                "message_key",
+                "k",
+                "replace",
+                true,
+                "fairness_key",
+                "t");
 
         assertThat(MCP.call("queue_get_message", "queue", queue, "message_key", "k")
                         .path("data")
