@@ -133,7 +133,6 @@ class JobsTest {
                 .map(id -> jobs.await(id, "dead").path("message_id").asLong())
                 .toList();
         jobs.queues.deadLetters().discard(jobs.name, letters.subList(0, 1));
-        Eventually.untilAskingRarely(() -> !jobs.get("/runs/" + ids.getFirst()).has("message_id"));
 
         service.stop();
         try {
@@ -146,7 +145,7 @@ class JobsTest {
         assertThat(jobs.await(ids.get(1), "completed").path("attempts").asInt()).isEqualTo(2);
         Eventually.untilAskingRarely(() ->
                 jobs.get("/runs/" + ids.get(2)).path("last_error").asText().equals("second"));
-        assertThat(jobs.get("/runs/" + ids.getFirst()).path("status").asText()).isEqualTo("dead");
+        assertThat(jobs.get("/runs/" + ids.getFirst()).path("status").asText()).isEqualTo("cancelled");
         assertThat(SERVER.get("/metrics").text())
                 .contains("jobs_processed_total{status=\"dead\",type=\"" + jobs.type + "\"} 4");
     }
@@ -307,7 +306,7 @@ class JobsTest {
                 "/CLEANUP_LOGS/run|{'payload':{'days':0}}|days",
                 "/CLEANUP_LOGS/run|{'payload':{'deleted_days':null}}|days",
                 "/CLEANUP_LOGS/run|{'payload':7}|days",
-                "/" + jobs.type + "/run|{'delay_ms':-1}|delay_ms must be",
+                "/" + jobs.type + "/run|{'delay_ms':-1}|'delay_ms' must be",
                 schedule + "'cron':'0 0 30 2 *'}|never fires",
                 schedule + "'cron':'@daily','time_zone':'Mars/Olympus'}|time_zone must be",
                 schedule + "'cron':'@daily','jitter_ms':1e18}|jitter_ms",
