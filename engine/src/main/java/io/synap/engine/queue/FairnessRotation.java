@@ -141,8 +141,8 @@ final class FairnessRotation {
     }
 
     private boolean isHeld(long participant) {
-        return heldParticipant != 0
-                && (participant == heldParticipant || participant == participantWithoutKey(priorityOf(heldParticipant)));
+        long held = heldParticipant;
+        return held != 0 && (participant == held || participant == participantWithoutKey(priorityOf(held)));
     }
 
     /** Removes the held turn of a key that has no READY message, and returns the priority. */
