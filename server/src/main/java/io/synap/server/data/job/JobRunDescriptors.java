@@ -57,6 +57,10 @@ public final class JobRunDescriptors {
     static final Field ITEMS = array("items", JOB_RUN_TYPE, "The runs.");
     static final Field NEXT_CURSOR = CommonCommandFields.NEXT_CURSOR.named("next_cursor");
 
+    /** It returns the page in the form that all REST lists have. */
+    static final CommandRoute SCAN_RUNS_ROUTE = CommandRoute.get("/api/v1/jobs/{type}/runs")
+            .returns(array("data", JOB_RUN_TYPE, "The runs."), CommonCommandFields.PAGE_METADATA);
+
     public static final CommandGroup ALL =
             new CommandGroup(CommandFamily.JOB).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
 
@@ -94,7 +98,7 @@ public final class JobRunDescriptors {
     static final CommandSpec SCAN_RUNS = ALL.read("jobs.scan_runs", "Lists all jobs of a type, page by page.")
             .takes(TYPE, optional(STATUS, CORRELATION_ID, CommonCommandFields.CURSOR, LIMIT))
             .returns(ITEMS, NEXT_CURSOR)
-            .route(CommandRoute.get("/api/v1/jobs/{type}/runs"));
+            .route(SCAN_RUNS_ROUTE);
 
     private JobRunDescriptors() {}
 }

@@ -1,7 +1,6 @@
 package io.synap.server.data.job;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -13,7 +12,6 @@ import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.queue.QueueService;
-import java.util.Map;
 
 /**
  * The runs of jobs on one node: the handlers of their commands, their waiters and their metrics. Thread-safe.
@@ -71,22 +69,23 @@ public final class JobRunService {
                 waiters,
                 settings.requestsFsync());
         JobLookupHandlers lookups = new JobLookupHandlers(context);
-        Map.<CommandSpec, CommandHandler>of(
-                        JobRunDescriptors.RUN, new JobStartHandler(context, node.newRandom()),
-                        JobRunDescriptors.REPORT, new JobReportHandler(context, limits),
-                        JobRunDescriptors.GET_RUN, lookups::get,
-                        JobRunDescriptors.CANCEL, lookups::cancel,
-                        JobRunDescriptors.SCAN_RUNS, new JobScanHandler(context))
-                .forEach((command, handler) -> executor.registry().add(command, call -> {
-                    ensureAvailable();
-                    handler.handle(call);
-                }));
+        JobScanHandler scans = new JobScanHandler(context);
+        executor.registry()
+                .add(JobRunDescriptors.RUN, ifAvailable(new JobStartHandler(context, node.newRandom())))
+                .add(JobRunDescriptors.REPORT, ifAvailable(new JobReportHandler(context, limits)))
+                .add(JobRunDescriptors.GET_RUN, ifAvailable(lookups::get))
+                .add(JobRunDescriptors.CANCEL, ifAvailable(lookups::cancel))
+                .add(JobRunDescriptors.SCAN_RUNS, ifAvailable(scans::scan))
+                .add(JobRunDescriptors.SCAN_RUNS_ROUTE, ifAvailable(scans::scanAsRestList));
     }
 
-    private void ensureAvailable() {
-        if (!settings.isEnabled()) {
-            throw new SynapException(ErrorCode.NOT_SUPPORTED, "jobs.enabled is false");
-        }
-        node.featureLevel().use(FeatureLevel.MESSAGE_KEYS);
+    private CommandHandler ifAvailable(CommandHandler handler) {
+        return call -> {
+            if (!settings.isEnabled()) {
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, "jobs.enabled is false");
+            }
+            node.featureLevel().use(FeatureLevel.MESSAGE_KEYS);
+            handler.handle(call);
+        };
     }
 }

@@ -7,19 +7,20 @@ import io.synap.extension.command.JobRunFields;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.IntegerArguments;
+import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code jobs.scan_runs}, which reads a bounded part of a type's queue. Confined to one event loop. */
-final class JobScanHandler implements CommandHandler {
+final class JobScanHandler {
     private static final int LIMIT_DEFAULT = 100;
 
     /** The number of jobs that one request examines while it holds the shard's lock. */
@@ -39,7 +40,7 @@ final class JobScanHandler implements CommandHandler {
         static Cursor parse(String text) {
             Matcher matcher = FORMAT.matcher(text);
             if (!matcher.matches()) {
-                throw JsonObjectReader.invalid("'cursor' must be the next_cursor of a page");
+                throw JsonObjectReader.invalid("'cursor' must be that of the previous page");
             }
             return new Cursor(Part.valueOf(matcher.group(1)), Long.parseLong(matcher.group(2)));
         }
@@ -70,7 +71,8 @@ final class JobScanHandler implements CommandHandler {
         }
     }
 
-    private record Page(List<JobRun> runs, @Nullable Cursor next) {}
+    /** @param nextCursor null on the last page */
+    private record Page(List<JobRun> runs, int limit, @Nullable String nextCursor) {}
 
     private final JobCommandContext context;
 
@@ -78,8 +80,24 @@ final class JobScanHandler implements CommandHandler {
         this.context = context;
     }
 
-    @Override
-    public void handle(CommandCall call) {
+    void scan(CommandCall call) {
+        withPage(call, page -> {
+            ResultEncoder out = call.out().beginObject();
+            writeRuns(out.name(JobRunDescriptors.ITEMS.name()).beginArray(), page);
+            out.endArray().name(JobRunDescriptors.NEXT_CURSOR.name()).any(page.nextCursor());
+            out.endObject();
+        });
+    }
+
+    void scanAsRestList(CommandCall call) {
+        withPage(call, page -> {
+            ResultEncoder out = ListPagination.begin(call);
+            writeRuns(out, page);
+            ListPagination.end(out, page.limit(), page.nextCursor());
+        });
+    }
+
+    private void withPage(CommandCall call, Consumer<Page> respond) {
         String type = context.readAuthorizedType(call);
         RequestParameters arguments = call.arguments();
         String status = arguments.textOrNull(JobRunFields.STATUS);
@@ -93,22 +111,17 @@ final class JobScanHandler implements CommandHandler {
             Queue queue = context.findQueue(type);
             // A built-in type has no queue before its first job.
             Page page = queue == null && BuiltInJobType.find(type).isPresent()
-                    ? new Page(List.of(), null)
+                    ? new Page(List.of(), limit, null)
                     : read(type, context.gate.requireReady(type, queue), filter, start, limit);
-            respond(call, page);
+            respond.accept(page);
         });
     }
 
-    private void respond(CommandCall call, Page page) {
-        ResultEncoder out = call.out().beginObject();
-        out.name(JobRunDescriptors.ITEMS.name()).beginArray();
+    private void writeRuns(ResultEncoder out, Page page) {
         for (JobRun run : page.runs()) {
             context.writer.write(out.beginObject(), run);
             out.endObject();
         }
-        Cursor next = page.next();
-        out.endArray().name(JobRunDescriptors.NEXT_CURSOR.name()).any(next == null ? null : next.text());
-        out.endObject();
     }
 
     private Page read(String type, Queue queue, Filter filter, Cursor start, int limit) {
@@ -122,15 +135,15 @@ final class JobScanHandler implements CommandHandler {
         int examined = 0;
         while (cursor != null && runs.size() < limit && examined < EXAMINED_MAX) {
             int count = Math.min(limit - runs.size(), EXAMINED_MAX - examined);
-            long position = scan(queue, filter, cursor, count, sink);
+            long position = scanPart(queue, filter, cursor, count, sink);
             // The end of a part does not count, so a page of a small queue has all its jobs.
             examined += position == 0 ? 0 : count;
             cursor = position == 0 ? filter.after(cursor.part()) : new Cursor(cursor.part(), position);
         }
-        return new Page(runs, cursor);
+        return new Page(runs, limit, cursor == null ? null : cursor.text());
     }
 
-    private static long scan(Queue queue, Filter filter, Cursor from, int count, OperationResultSink sink) {
+    private static long scanPart(Queue queue, Filter filter, Cursor from, int count, OperationResultSink sink) {
         return switch (from.part()) {
             case OUTCOMES -> queue.scanOutcomesBackward(from.position(), count, sink);
             case DEAD_LETTERS -> queue.scanDeadLettersBackward(from.position(), count, sink);

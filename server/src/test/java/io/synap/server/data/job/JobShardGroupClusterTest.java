@@ -47,7 +47,7 @@ final class JobShardGroupClusterTest {
         var _ = worker.complete(receipt, 9);
         assertThat(reply.join()).startsWith("202").contains("\"result\":9");
         assertThat(cluster.json(1, "GET", "/jobs/%7Bshop%7Dmail/runs?status=completed", "")
-                        .path("items"))
+                        .path("data"))
                 .hasSize(2);
     }
 

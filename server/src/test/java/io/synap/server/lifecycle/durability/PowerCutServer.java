@@ -65,12 +65,13 @@ final class PowerCutServer implements AutoCloseable {
             ReservedNames.PREFIX + "snapshots:",
             JobStorageNames.PREFIX);
 
-    /** The operations on those that only a request causes. A removal is the cancel of a job, and an extend its report. */
+    /** The operations on those that only a request causes. The last three cancel a job, or report on it. */
     private static final Set<Integer> INTAKE_TYPES = Set.of(
             (int) OperationType.ROOM_APPEND,
             (int) OperationType.QUEUE_PUBLISH,
             (int) OperationType.QUEUE_REMOVE,
-            (int) OperationType.QUEUE_EXTEND);
+            (int) OperationType.QUEUE_EXTEND,
+            (int) OperationType.QUEUE_ACK);
 
     private final SynapConfig config;
     private final SimulatedFileStore disk;

@@ -59,6 +59,9 @@ final class SampleSender {
         logs.ingest {'project':'till','lines':['paid']}
         jobs.create_type {'type':'mail','handler':'worker'}
         jobs.run {'type':'mail','payload':{'to':'ada'}}
+        queue.receive {'queue':'{logs}:jobs:mail'}
+        jobs.report {'type':'mail','receipt':'1-1','progress':50}
+        jobs.report {'type':'mail','receipt':'1-1','complete':true,'result':7}
         jobs.run {'type':'mail','key':'unwanted'}
         jobs.cancel {'id':'mail:unwanted'}
         jobs.create_schedule {'id':'digest','type':'mail','cron':'@yearly'}

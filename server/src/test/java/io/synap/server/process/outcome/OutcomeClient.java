@@ -23,10 +23,12 @@ final class OutcomeClient implements AutoCloseable {
     private static final TestHttpClient HTTP = new TestHttpClient(HttpClient.Version.HTTP_1_1, null);
 
     private static final Pattern ERROR_CODE = Pattern.compile("\"code\":\"([A-Z_]+)\"");
+    private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
     private static final Pattern ID = Pattern.compile("\"id\":\"([^\"]+)\"");
 
     private final TestServer server;
     private String lastId = "";
+    private String lastReceipt = "";
     private @Nullable RawRespConnection resp;
 
     OutcomeClient(TestServer server) {
@@ -37,6 +39,7 @@ final class OutcomeClient implements AutoCloseable {
     String send(String request) throws IOException, InterruptedException {
         String json = request.replace('\'', '"')
                 .replace("$ID", lastId)
+                .replace("$RECEIPT", lastReceipt)
                 .replace("$NANOS", System.currentTimeMillis() + "000000");
         String[] parts = json.split(" ", 3);
         if (parts.length > 1 && parts[1].startsWith("/")) {
@@ -60,6 +63,8 @@ final class OutcomeClient implements AutoCloseable {
         if (response.statusCode() < 300 && !response.body().startsWith("{\"success\":false")) {
             Matcher id = ID.matcher(response.body());
             lastId = id.find() ? id.group(1) : lastId;
+            Matcher receipt = RECEIPT.matcher(response.body());
+            lastReceipt = receipt.find() ? receipt.group(1) : lastReceipt;
             return OK;
         }
         Matcher code = ERROR_CODE.matcher(response.body());
