@@ -1,5 +1,6 @@
 package io.synap.server.data.job;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.engine.queue.QueueMessageExtensionSection;
@@ -78,7 +79,8 @@ final class JobCommandContext {
 
     /** Returns the JSON text of an argument. Bytes count as a string. */
     static byte[] readJson(JsonObjectReader fields, Field field) {
-        return SnakeCaseJson.write(fields.requireNode(field).isBinary() ? fields.text(field) : fields.requireNode(field));
+        JsonNode value = fields.requireNode(field);
+        return SnakeCaseJson.write(value.isBinary() ? fields.text(field) : value);
     }
 
     /** No step of a transaction waits. */
@@ -93,7 +95,9 @@ final class JobCommandContext {
 
     boolean allows(CommandCall call, Permission permission, String type) {
         NativeRange queue = queues.nameOf(type);
-        return call.identity().permissions().allows(PermissionDomain.QUEUE, permission, queue.address(), queue.length());
+        return call.identity()
+                .permissions()
+                .allows(PermissionDomain.QUEUE, permission, queue.address(), queue.length());
     }
 
     /** Checks what the start and the cancel of a job need beside WRITE, if the server itself executes the job. */

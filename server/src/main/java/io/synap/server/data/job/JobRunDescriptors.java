@@ -82,7 +82,8 @@ public final class JobRunDescriptors {
             .returns(RUN_STATE)
             .withRetrySafety(RetrySafety.IN_SESSION)
             .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
-    static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result, and can wait for its end.")
+    static final CommandSpec GET_RUN = ALL.read(
+                    "jobs.get_run", "Shows a job with its result, and can wait for its end.")
             .takes(ID, optional(WAIT_MS, WITH_PAYLOAD))
             .takesFromServer(TYPE)
             .returns(RUN_STATE, optional(RESULT, PAYLOAD))

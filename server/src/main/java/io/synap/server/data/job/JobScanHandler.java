@@ -6,10 +6,11 @@ import io.synap.engine.queue.QueueMessageState;
 import io.synap.extension.command.JobRunFields;
 import io.synap.extension.job.BuiltInJobType;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ final class JobScanHandler {
         static Cursor parse(String text) {
             Matcher matcher = FORMAT.matcher(text);
             if (!matcher.matches()) {
-                throw JsonObjectReader.invalid("'cursor' must be that of the previous page");
+                throw new SynapException(ErrorCode.INVALID_CURSOR);
             }
             return new Cursor(Part.valueOf(matcher.group(1)), Long.parseLong(matcher.group(2)));
         }

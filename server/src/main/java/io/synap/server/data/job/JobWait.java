@@ -67,8 +67,8 @@ final class JobWait {
 
     /** Defers the reply of the call, and starts the timeout. */
     void begin(CommandCall call, long waitMillis, Consumer<JobRun> respond) {
-        timer = executor.timers()
-                .schedule(() -> check(/* mustEnd= */ true), call.remainingWaitMillis(waitMillis), TimeUnit.MILLISECONDS);
+        long remainingMillis = call.remainingWaitMillis(waitMillis);
+        timer = executor.timers().schedule(() -> check(/* mustEnd= */ true), remainingMillis, TimeUnit.MILLISECONDS);
         // A renewed token may grant less.
         call.onRenewal(_ -> end());
         call.await(reply, run -> {

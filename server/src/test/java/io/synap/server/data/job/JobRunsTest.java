@@ -428,7 +428,8 @@ final class JobRunsTest {
 
     @Test
     void scanListsEachPartNewestFirstAndFilters() {
-        List.of("done", "dead", "running", "old", "new").forEach(key -> jobs.run(key, ",'correlation_id':'" + key + "'"));
+        List.of("done", "dead", "running", "old", "new")
+                .forEach(key -> jobs.run(key, ",'correlation_id':'" + key + "'"));
         var _ = jobs.complete(jobs.receiveReceipt(), 0);
         var _ = jobs.onQueue("queue.reject", ",'receipt':'" + jobs.receiveReceipt() + "'");
         var _ = jobs.receiveReceipt();
@@ -439,7 +440,7 @@ final class JobRunsTest {
         assertThat(scan(",'status':'running'")).containsExactly("running");
         assertThat(scan(",'status':'completed'")).containsExactly("done");
         assertThat(scan(",'correlation_id':'dead'")).containsExactly("dead");
-        assertThat(jobs.error("jobs.scan_runs", "'type':'$','cursor':'x'")).contains("INVALID_ARGUMENT");
+        assertThat(jobs.error("jobs.scan_runs", "'type':'$','cursor':'x'")).contains("INVALID_CURSOR");
     }
 
     @Test
