@@ -57,6 +57,10 @@ public final class JobRunDescriptors {
     static final Field ITEMS = array("items", JOB_RUN_TYPE, "The runs.");
     static final Field NEXT_CURSOR = CommonCommandFields.NEXT_CURSOR.named("next_cursor");
 
+    /** It returns the page in the form that all REST lists have. */
+    static final CommandRoute SCAN_RUNS_ROUTE = CommandRoute.get("/api/v1/jobs/{type}/runs")
+            .returns(array("data", JOB_RUN_TYPE, "The runs."), CommonCommandFields.PAGE_METADATA);
+
     public static final CommandGroup ALL =
             new CommandGroup(CommandFamily.JOB).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
 
@@ -78,7 +82,8 @@ public final class JobRunDescriptors {
             .returns(RUN_STATE)
             .withRetrySafety(RetrySafety.IN_SESSION)
             .route(CommandRoute.post("/api/v1/jobs/{type}/progress"));
-    static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result, and can wait for its end.")
+    static final CommandSpec GET_RUN = ALL.read(
+                    "jobs.get_run", "Shows a job with its result, and can wait for its end.")
             .takes(ID, optional(WAIT_MS, WITH_PAYLOAD))
             .takesFromServer(TYPE)
             .returns(RUN_STATE, optional(RESULT, PAYLOAD))
@@ -94,7 +99,7 @@ public final class JobRunDescriptors {
     static final CommandSpec SCAN_RUNS = ALL.read("jobs.scan_runs", "Lists all jobs of a type, page by page.")
             .takes(TYPE, optional(STATUS, CORRELATION_ID, CommonCommandFields.CURSOR, LIMIT))
             .returns(ITEMS, NEXT_CURSOR)
-            .route(CommandRoute.get("/api/v1/jobs/{type}/runs"));
+            .route(SCAN_RUNS_ROUTE);
 
     private JobRunDescriptors() {}
 }
