@@ -73,8 +73,8 @@ final class JobQueues {
     }
 
     /**
-     * Creates or configures the queue, and then stores the type. The queue comes first, because the server refuses a new
-     * one when memory is full. The caller holds the shard's lock.
+     * Creates or configures the queue, and then stores the type. The queue comes first, because the server refuses a
+     * new one when memory is full. The caller holds the shard's lock.
      *
      * @param limits the settings to change that only the queue stores
      */
@@ -113,8 +113,8 @@ final class JobQueues {
     }
 
     /**
-     * Creates the queue if it is missing, and configures one that an operator has recreated. The caller holds the shard's
-     * lock.
+     * Creates the queue if it is missing, and configures one that an operator has recreated. The caller holds the
+     * shard's lock.
      *
      * @return false if the type waits for its migration from version 1.2
      */

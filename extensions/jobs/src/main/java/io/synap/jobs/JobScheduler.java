@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Publishes one job for each tick (firing time) of the schedules. Thread-safe.
  *
- * <p>The job of a type without a hash tag and the schedule's position are committed in one fenced transaction. The queue
- * of a tagged type can be in another shard group, so its job is published first. If the position is then not stored,
- * the tick is published again, and the queue recognizes its id.
+ * <p>The job of a type without a hash tag and the schedule's position are committed in one fenced transaction. The
+ * queue of a tagged type can be in another shard group, so its job is published first. If the position is then not
+ * stored, the tick is published again, and the queue recognizes its id.
  */
 final class JobScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
@@ -132,7 +132,7 @@ final class JobScheduler {
         }
     }
 
-    /** Publishes the due ticks, applying the policies for missed ticks and overlaps. Returns the time of the next tick. */
+    /** Publishes the due ticks, by the policies for missed ticks and overlaps. Returns the time of the next one. */
     private long advance(JobSchedule schedule) {
         long now = clock.millis();
         TickSequence ticks = schedule.ticks();

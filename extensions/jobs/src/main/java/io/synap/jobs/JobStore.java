@@ -30,8 +30,8 @@ import java.util.function.Function;
 
 /**
  * Stores job types and schedules in a compacted room, and caches them on the heap. Each item is one event with the key
- * {@code KIND/ID}. Writes wait for the disk, and are fenced: the server refuses them if another leader has written since
- * the cache was refreshed.
+ * {@code KIND/ID}. Writes wait for the disk, and are fenced: the server refuses them if another leader has written
+ * since the cache was refreshed.
  *
  * <p>Thread-safe. The methods block on server calls, so they must not run on an event loop.
  */

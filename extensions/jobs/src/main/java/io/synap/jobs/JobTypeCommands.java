@@ -197,7 +197,7 @@ final class JobTypeCommands {
                 .orElse(true);
     }
 
-    /** Also repairs the queue of a tagged type, because another shard group asks with this command when it is missing. */
+    /** Also repairs the queue of a tagged type, because another shard group sends this command if it is missing. */
     private ExtensionReply get(ExtensionRequest request) {
         JobType type = types.getAuthorized(request, Permission.READ);
         if (JobStorageNames.hasHashTag(type.id()) && isWritable.getAsBoolean()) {

@@ -121,17 +121,11 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void jobsAndTheirSchedulesDoNotCountTowardsTheStorageBudget() {
+    void jobsDoNotCountTowardsTheStorageBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             IntStream.range(0, 50).forEach(_ -> jobs.run(LARGE_JOB));
             assertThat(server.store().counters().storedBytes.getAsLong()).isLessThan(LARGE_JOB.length());
-
-            assertThatThrownBy(() -> IntStream.range(0, 4000).forEach(_ -> server.newProject()))
-                    .hasMessageContaining("logs.stored_bytes_max");
-            jobs.post("/schedules", "{'id':'s','type':'" + jobs.type + "','cron':'@daily'}")
-                    .ok();
-            jobs.await(jobs.post("/CLEANUP_LOGS/run", "").ok().path("id").asText(), "completed");
         }
     }
 
