@@ -245,3 +245,32 @@ test('a table ends at the bottom of the window, and makes room for the details o
   await expect.poll(async () => (await gapBelow(box.locator('.selected'))) - (await gapBelow(box))).toBeGreaterThan(0);
   await api.queues.delete('tall');
 });
+
+test('a message replaces the one with its key, and shows that its fairness key is at the limit', async ({ page }) => {
+  const dialog = page.getByRole('dialog');
+  await api.queues.create('tenants');
+  await page.goto('/#/queues?name=tenants&tab=settings');
+  await page.getByLabel('In flight per fairness key').fill('1');
+  await button(page, 'Save').click();
+  await shows(page.locator('body'), 'The settings are saved.');
+  await api.queues.publish('tenants', 'first', { fairnessKey: 'acme' });
+  await api.queues.receive('tenants', { leaseMs: 3_600_000 });
+  await api.queues.publish('tenants', 'old', { messageKey: 'page-7' });
+
+  await page.goto('/#/queues?name=tenants');
+  await button(page, 'Publish to tenants').click();
+  await dialog.getByText('Options').click();
+  const fields = { Payload: 'fresh', 'Fairness key': 'acme', 'Message key': 'page-7' };
+  for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(text);
+  await button(dialog, 'Publish').click();
+  await shows(dialog, "message 2 has this 'message_key'");
+  await dialog.getByLabel('Replace the waiting one').check();
+  await dialog.getByLabel('Longest total delay').fill('60000');
+  await button(dialog, 'Publish').click();
+  await shows(page.locator('body'), 'has replaced the waiting one');
+  await shows(page.getByRole('row', { name: /fresh/ }), 'its fairness key limit');
+  await page.getByRole('link', { name: 'fresh' }).click();
+  await shows(page.getByRole('region', { name: /^Message \d/ }), /Fairness key acme ?Message key page-7/);
+  await checkView(page);
+  await api.queues.delete('tenants');
+});

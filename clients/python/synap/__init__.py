@@ -1,5 +1,6 @@
 """The client of the Synap data server. Start with `Synap`, or with `AsyncSynap` for asyncio."""
 
+from ._job_names import job_queue_of
 from ._steps import Pending
 from ._values import Json
 from .aio._link import State
@@ -33,7 +34,7 @@ from .kv import KeyEvent, SetResult, Taken, Versioned
 from .logs import Ingested
 from .presence import Joined, Left, Member
 from .pubsub import Message
-from .queues import Delivery, Published, StoredMessage
+from .queues import Delivery, Published, StoredMessage, WaitingReason
 from .rooms import EventPage, PublishedEvent
 from .sorted_sets import Scored
 from .subscription import Gap, Subscription
@@ -96,5 +97,7 @@ __all__ = [
     "TransactionAbortedError",
     "UnavailableError",
     "Versioned",
+    "WaitingReason",
     "Worker",
+    "job_queue_of",
 ]

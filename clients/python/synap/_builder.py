@@ -8,6 +8,7 @@ from typing import TypeAlias
 from ._family_steps import (
     GroupSteps,
     HashSteps,
+    JobSteps,
     KvSteps,
     LimitSteps,
     ListSteps,
@@ -18,7 +19,7 @@ from ._family_steps import (
     SortedSetSteps,
     TopicSteps,
 )
-from ._steps import Pending, StepCaller, StepKv, Steps
+from ._steps import Pending, StepCaller, StepJobs, StepKv, Steps
 from ._values import Binary, Fields, Json, arguments, json_text, record
 from .aio.groups import AsyncGroups
 from .aio.hashes import AsyncHashes
@@ -53,6 +54,7 @@ class TransactionBuilder:
         self.sorted_sets = SortedSetSteps(steps, AsyncSortedSets(call, TEXT))
         self.limits = LimitSteps(steps, AsyncLimits(call))
         self.queues = QueueSteps(steps, AsyncQueues(call))
+        self.jobs = JobSteps(steps, StepJobs(call))
         self.rooms = RoomSteps(steps, AsyncRooms(call))
         self.topics = TopicSteps(steps, AsyncTopics(call))
         self.groups = GroupSteps(steps, AsyncGroups(call))

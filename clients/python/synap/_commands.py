@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from ._job_names import job_queue_of
 from ._values import Fields, Json, to_json
 
 _ITEMS_PER_CALL = 500
@@ -18,6 +19,7 @@ NUMBERED = _names(
     queue="ack extend mpublish nack publish reject",
     stream="ack extend mpublish nack publish reject",
     group="commit",
+    jobs="report run",
     hash="del expire expireat incrby incrbyfloat mset persist pexpire pexpireat set setnx",
     list="""blpop bmove brpop insert linsert lpop lpush lpushx lrem lset ltrim move rem rpop rpoplpush rpush rpushx set
         trim""",
@@ -47,7 +49,7 @@ READS = {"info"} | _names(
     group="assignment list offset offsets stats",
     hash="exists get getall keys len mget pttl randfield scan stats ttl vals values",
     hyperloglog="pfcount stats",
-    jobs="get_run get_schedule get_times get_type list list_runs list_schedules",
+    jobs="get_run get_schedule get_times get_type list list_runs list_schedules scan_runs",
     key="exists randomkey type",
     kv="dbsize exists expiretime get getrange keys mget pexpiretime pttl scan stats strlen substr touch ttl",
     list="index len lindex llen lpos lrange pos range stats",
@@ -75,7 +77,7 @@ READS = {"info"} | _names(
 
 IDEMPOTENT = _names(
     group="heartbeat join",
-    jobs="cancel report",
+    jobs="cancel",
     queue="create pause redrivestop resume",
     stream="get_or_create group_create redrive_stop",
 )
@@ -135,5 +137,8 @@ def settled_receipts(steps: list[Fields], family: str, source: Fields) -> set[st
     """Returns the receipts of one queue or shared group that the steps of a transaction ack, nack or reject."""
     settling = _names(**{family: "ack nack reject"})
     payloads = [each["payload"] for each in steps if each["command"] in settling]
+    if family == "queue":  # The completion of a job acknowledges its message.
+        reports = [each["payload"] for each in steps if each["command"] == "jobs.report"]
+        payloads += [{**each, "queue": job_queue_of(str(each.get("type")))} for each in reports if each.get("complete")]
     own = [each for each in payloads if source.items() <= each.items()]
     return {receipt for each in own for receipt in each.get("receipts") or [each.get("receipt")]}

@@ -2,7 +2,7 @@
 
 import builtins
 
-from ._steps import FamilySteps, step
+from ._steps import FamilySteps, StepJobs, step
 from ._values import Json, T
 from .aio.groups import AsyncGroups
 from .aio.hashes import AsyncHashes
@@ -138,6 +138,12 @@ class QueueSteps(FamilySteps[AsyncQueues]):
     promote = step(AsyncQueues.promote)
     discard_dead_letters = step(AsyncQueues.discard_dead_letters)
     purge_dead_letters = step(AsyncQueues.purge_dead_letters)
+
+
+class JobSteps(FamilySteps[StepJobs]):
+    run = step(StepJobs.run)
+    cancel = step(StepJobs.cancel)
+    complete = step(StepJobs.complete)
 
 
 class RoomSteps(FamilySteps[AsyncRooms]):

@@ -10,9 +10,11 @@ from collections.abc import Callable, Coroutine, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, cast
 
-from ._values import Fields, Json, T
+from ._values import Fields, Json, T, checked, record
 from .aio._caller import AsyncCaller
+from .aio.jobs import AsyncJob, AsyncJobs, JobRun
 from .aio.kv import AsyncKv
+from .jobs import Job
 
 F = TypeVar("F")
 F_co = TypeVar("F_co", covariant=True)
@@ -66,6 +68,15 @@ class StepKv(AsyncKv):
     """A method of a transaction cannot wait for one batch before it sends the next."""
 
     _keys_per_round = sys.maxsize
+
+
+class StepJobs(AsyncJobs):
+    """Outside a transaction, only the worker completes a job."""
+
+    async def complete(self, job: Job | AsyncJob, result: object = None) -> JobRun:
+        """In the job's handler: acknowledges it with this result. The worker ignores the handler's return value."""
+        named = {"receipt": job.delivery.receipt, "result": checked(result, self._call.exact_values), "complete": True}
+        return record(JobRun, await self._call("jobs.report", type=job.type, **named))
 
 
 @dataclass

@@ -16,6 +16,9 @@ class DeadLetter:
     headers: dict[str, str] = field(default_factory=dict)
     priority: int
     ordering_key: str | None = None
+    message_key: str | None = None
+    fairness_key: str | None = None
+    trusted: bool = False
     delivery_count: int
     deaths: int
     published_ms: int

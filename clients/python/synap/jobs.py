@@ -5,17 +5,18 @@ import secrets
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Literal
 
 from ._caller import TIMEOUT_MAX, Caller
-from ._job_worker import BACKOFF, WAIT_SECONDS_MAX, JobWorker
+from ._job_worker import BACKOFF, ENDED, WAIT_SECONDS_MAX, JobWorker
 from ._options import pause
 from ._runtime import Cancellation, Handler, sleep
 from ._values import Duration, Fields, Json, arguments, checked, millis, record, seconds
 from .aio.jobs import _REPLY_SECONDS, _job_fields
 from .aio.jobs import JobRun as JobRun
 from .aio.jobs import JobSchedule as JobSchedule
+from .aio.jobs import JobStatus as JobStatus
 from .aio.jobs import JobTick as JobTick
 from .aio.jobs import JobType as JobType
 from .errors import IndeterminateError, JobFailedError, JobTimeoutError, RejectedError, SynapError, UnavailableError
@@ -42,7 +43,7 @@ class Job:
     _call: Caller = field(repr=False, compare=False)
 
     def report(self, progress: int | None = None, note: str | None = None, result: object = None) -> None:
-        """Stores the progress from 0 to 100, a note or the result in the history."""
+        """Stores the progress from 0 to 100, a note or the result of this attempt."""
         named = {"progress": progress, "note": note, "result": checked(result, self._call.exact_values)}
         self._call("jobs.report", type=self.type, receipt=self.delivery.receipt, **named)
 
@@ -60,6 +61,7 @@ class Jobs:
     def create_type(
         self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str | timedelta
     ) -> JobType:
+        """A name such as `{shop}mail` places the type in the shard of that hash tag."""
         return record(JobType, self._call("jobs.create_type", type=type, handler=handler, **settings))
 
     def declare_type(
@@ -88,12 +90,35 @@ class Jobs:
         payload: object = None,
         *,
         key: str | None = None,
+        replace: bool = False,
         delay: Duration | None = None,
+        delay_max: Duration | None = None,
+        run_at: datetime | None = None,
+        priority: int | None = None,
+        ordering_key: str | None = None,
+        fairness_key: str | None = None,
         correlation_id: str | None = None,
         causation_id: str | None = None,
     ) -> JobRun:
-        """Publishes a job with a JSON payload. If the history has one with this `key`, that is returned instead."""
-        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        """Publishes a job with a JSON payload. If the type knows a job with this `key`, that is returned instead.
+
+        With `replace`, it replaces the waiting job of the key, and restarts the delay, up to `delay_max` since the
+        first of the replaced jobs. `run_at` excludes `delay`; without a time zone it is local time.
+        """
+        start = self._start(
+            type,
+            payload,
+            run_at,
+            key=key,
+            replace=replace or None,
+            delay_ms=millis(delay),
+            delay_ms_max=millis(delay_max),
+            priority=priority,
+            ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            correlation_id=correlation_id,
+            causation_id=causation_id,
+        )
         return record(JobRun, self._call("jobs.run", **start))
 
     def run_and_wait(
@@ -103,13 +128,32 @@ class Jobs:
         *,
         timeout: Duration = 60,
         key: str | None = None,
+        replace: bool = False,
         delay: Duration | None = None,
+        delay_max: Duration | None = None,
+        run_at: datetime | None = None,
+        priority: int | None = None,
+        ordering_key: str | None = None,
+        fairness_key: str | None = None,
         correlation_id: str | None = None,
         causation_id: str | None = None,
     ) -> JobRun:
-        """Publishes a job, and waits as `wait_for` does. After a lost connection, it repeats the start with its key."""
+        """Publishes a job as `run` does, and waits as `wait_for` does."""
         key = secrets.token_hex(16) if key is None else key
-        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        start = self._start(
+            type,
+            payload,
+            run_at,
+            key=key,
+            replace=replace or None,
+            delay_ms=millis(delay),
+            delay_ms_max=millis(delay_max),
+            priority=priority,
+            ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            correlation_id=correlation_id,
+            causation_id=causation_id,
+        )
         return self._completion(f"{type}:{key}", timeout, start)
 
     def wait_for(self, id: str, timeout: Duration = 60) -> JobRun:
@@ -123,13 +167,26 @@ class Jobs:
         """Ends a job that waits or runs, and tells its handler. A run that has ended is returned as it is."""
         return record(JobRun, self._call("jobs.cancel", id=id))
 
-    def get_run(self, id: str) -> JobRun:
-        return record(JobRun, self._call("jobs.get_run", id=id))
+    def get_run(self, id: str, *, with_payload: bool = False) -> JobRun:
+        return record(JobRun, self._call("jobs.get_run", id=id, with_payload=with_payload or None))
 
     def list_runs(self, **filters: int | str) -> Iterator[JobRun]:
-        """Yields the history, newest first."""
+        """Yields the newest first. Of a large backlog it has only the newest jobs; `scan_runs` has all."""
         for each in self._call.pages("jobs.list_runs", **filters):
             yield record(JobRun, each)
+
+    def scan_runs(
+        self, type: str, *, status: JobStatus | None = None, correlation_id: str | None = None, limit: int | None = None
+    ) -> Iterator[JobRun]:
+        """Yields all jobs of a type: the ended, the dead, and then the unfinished ones. A call reads up to `limit`."""
+        named = {"type": type, "status": status, "correlation_id": correlation_id, "limit": limit}
+        cursor = None
+        while True:
+            page = self._call("jobs.scan_runs", **named, cursor=cursor)
+            for each in page["items"]:
+                yield record(JobRun, each)
+            if (cursor := page["next_cursor"]) is None:
+                return
 
     def create_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
         return self._schedule("jobs.create_schedule", id=id, type=type, cron=cron, **settings)
@@ -187,18 +244,10 @@ class Jobs:
 
         return JobWorker(self._call, type, handler, job_of, returns_result, concurrency, lease, lease_max, grace)
 
-    def _start(
-        self,
-        type: str,
-        payload: object,
-        key: str | None,
-        delay: Duration | None,
-        correlation_id: str | None,
-        causation_id: str | None,
-    ) -> Fields:
+    def _start(self, type: str, payload: object, run_at: datetime | None, **named: object) -> Fields:
         """Returns the arguments of `jobs.run`."""
-        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
-        return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
+        run_at_ms = None if run_at is None else millis(run_at.timestamp())
+        return {"type": type, "payload": checked(payload, self._call.exact_values), "run_at_ms": run_at_ms, **named}
 
     def _completion(self, id: str, timeout: Duration, start: Fields | None) -> JobRun:
         """A caller keeps its slot until the end, and starts its job only when it has one.
@@ -233,6 +282,9 @@ class Jobs:
             except (IndeterminateError, UnavailableError) as error:
                 if error.code == "CLIENT_CLOSED":
                     raise
+                # A second start that replaces could run the job twice.
+                if start and start["replace"] and isinstance(error, IndeterminateError) and time.monotonic() < deadline:
+                    raise
                 failure = error
             except RejectedError as error:
                 # The run can just have left the history.
@@ -246,7 +298,7 @@ class Jobs:
                         return record(JobRun, run)
                     start, completed = None, record(JobRun, run)
                     continue
-                if run.get("status") in ("dead", "cancelled", "unknown"):
+                if run.get("status") in ENDED:
                     raise JobFailedError(record(JobRun, run))
                 start = failure = None
             # A server that replies early, as during a failover, is polled with backoff.

@@ -14,6 +14,7 @@ from .aio.queues import Delivery as Delivery
 from .aio.queues import MessageState as MessageState
 from .aio.queues import Published as Published
 from .aio.queues import StoredMessage as StoredMessage
+from .aio.queues import WaitingReason as WaitingReason
 from .dead_letters import DeadLetter, RedriveState
 from .errors import Postpone, RejectedError
 from .worker import Attempt, LeaseWorker, Worker, consumer_name
@@ -73,7 +74,14 @@ class Queues(Leases[Delivery]):
 
     def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
-        found = self._call("queue.peek", queue=queue, message_id=message_id)
+        return self._peek(queue=queue, message_id=message_id)
+
+    def peek_by_key(self, queue: str, message_key: str) -> StoredMessage:
+        """Returns the newest message with this key, without receiving it. Fails with MESSAGE_NOT_FOUND."""
+        return self._peek(queue=queue, message_key=message_key)
+
+    def _peek(self, **named: str) -> StoredMessage:
+        found = self._call("queue.peek", **named)
         return record(StoredMessage, {**found, "payload": bytes_of(found, "payload")})
 
     def promote(self, queue: str, *message_ids: str) -> int:
@@ -91,8 +99,17 @@ class Queues(Leases[Delivery]):
         max_deliveries: int | None = None,
         dedup_id: str | None = None,
         ordering_key: str | None = None,
+        fairness_key: str | None = None,
+        message_key: str | None = None,
+        replace: bool = False,
+        delay_max: Duration | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> Published:
+        """Within a priority, the messages of different fairness keys, such as tenants, take turns.
+
+        While the queue has a message with the `message_key`, a further one is a duplicate. With `replace` it replaces
+        the waiting one, and restarts the delay, up to `delay_max` since the first of the replaced messages.
+        """
         answer = self._call(
             "queue.publish",
             queue=queue,
@@ -103,9 +120,13 @@ class Queues(Leases[Delivery]):
             max_deliveries=max_deliveries,
             dedup_id=dedup_id,
             ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            message_key=message_key,
+            replace=replace or None,
+            delay_ms_max=millis(delay_max),
             headers=dict(headers) if headers else None,
         )
-        return Published(answer["message_id"], answer["duplicate"])
+        return record(Published, answer)
 
     def publish_all(self, queue: str, payloads: Iterable[object]) -> list[Published]:
         """Publishes all messages or none."""
@@ -138,6 +159,9 @@ class Queues(Leases[Delivery]):
                 each["delivery_count"],
                 each.get("ordering_key"),
                 each.get("redelivered", each["delivery_count"] > 1),
+                each.get("message_key"),
+                each.get("fairness_key"),
+                each.get("trusted", False),
             )
             for each in answer["messages"]
         ]

@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 import urllib.request
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Future
 from functools import partial
 from typing import Any
@@ -80,6 +80,19 @@ def native(value: Json) -> object:
 
 def seconds(request: Request, *names: str) -> dict[str, Any]:
     return {name: request[f"{name}_ms"] / 1000 for name in names if f"{name}_ms" in request}
+
+
+def given(request: Request, *names: str) -> dict[str, Any]:
+    return {name: request[name] for name in names if name in request}
+
+
+def run_options(request: Request) -> dict[str, Any]:
+    options = given(request, "key", "priority", "ordering_key", "fairness_key", "replace") | seconds(request, "delay")
+    if "delay_ms_max" in request:
+        options["delay_max"] = request["delay_ms_max"] / 1000
+    if "run_at_ms" in request:
+        options["run_at"] = datetime.datetime.fromtimestamp(request["run_at_ms"] / 1000, datetime.timezone.utc)
+    return options
 
 
 def fetch_token(url: str) -> str:
@@ -203,7 +216,8 @@ class Adapter:
             case "push":
                 await self._call(lambda: client.lists.add_last(key, value))
             case "publish":
-                await self._call(lambda: client.queues.publish(request["queue"], value))
+                options = given(request, "message_key", "replace", "fairness_key") | seconds(request, "delay")
+                await self._call(lambda: client.queues.publish(request["queue"], value, **options))
             case "append":
                 await self._call(lambda: client.rooms.publish(request["room"], value))
             case "produce":
@@ -230,7 +244,10 @@ class Adapter:
     async def _transact(self, client: Client, request: Request) -> int | str:
         transaction = client.transaction()
         total = count_up_to(transaction, request)
-        transaction.queues.publish(request["queue"], "job")
+        if "type" in request:
+            transaction.jobs.run(request["type"], "job")
+        else:
+            transaction.queues.publish(request["queue"], "job")
         try:
             await self._call(transaction.commit)
         except TransactionAbortedError as aborted:
@@ -247,6 +264,8 @@ class Adapter:
             transaction.queues.ack(item)
         elif isinstance(item, GroupDelivery):
             transaction.groups.ack(item)
+        else:
+            transaction.jobs.complete(item, request.get("result"))
         count_up_to(transaction, request)
         await self._call(transaction.commit)
 
@@ -258,8 +277,20 @@ class Adapter:
             case "discard":
                 return await self._call(lambda: queues.discard_dead_letters(request["queue"], request["message"]))
             case "declare":
-                await self._call(lambda: jobs.declare_type(request["type"], attempts_max=request["attempts_max"]))
+                settings = given(request, "attempts_max", "in_flight_max", "fairness_in_flight_max")
+                await self._call(lambda: jobs.declare_type(request["type"], **settings))
                 return None
+            case "submit":
+                started = await self._call(lambda: jobs.run(request["type"], request["value"], **run_options(request)))
+                return {"id": started.id, "replaced": started.replaced}
+            case "inspect":
+                found = await self._call(lambda: jobs.get_run(request["job"], with_payload=True))
+                return given(dict(vars(found)), "status", "waiting_reason", "fairness_key", "payload")
+            case "scan":
+                runs = jobs.scan_runs(request["type"], status=request.get("status"))
+                if isinstance(runs, AsyncIterator):
+                    return sorted([each.id async for each in runs])
+                return await self._call(lambda: sorted(each.id for each in runs))
             case "run":
                 run = partial(jobs.run_and_wait, request["type"], request["value"], key=request.get("key"), **timeout)
                 return (await self._call(run)).result
@@ -308,7 +339,8 @@ class Adapter:
                 raise Postpone(**seconds(finish.result(), "delay"))
             if outcome == "commit":
                 await self._acknowledge_in_transaction(client, item, finish.result())
-            elif outcome != "ack":
+                return "ignored"
+            if outcome != "ack":
                 raise (PermanentFailure if outcome == "reject" else OSError)("as requested")
             return finish.result().get("result")
 

@@ -47,8 +47,12 @@ class ResultTest(OutcomeTest):
         with self.jobs.worker(self.name, lambda job: object()):
             self.assertIsNone(self.jobs.run_and_wait(self.name, timeout=LIMIT).result)
 
+    def test_result_can_be_as_large_as_a_message(self) -> None:
+        with self.jobs.worker(self.name, lambda job: "x" * 300_000, returns_result=True):
+            self.assertEqual(len(self.jobs.run_and_wait(self.name, timeout=LIMIT).result), 300_000)
+
     def test_unstorable_result_fails_the_job_at_once(self) -> None:
-        results = [{1, 2}, float("nan"), "\ud800", "x" * 300_000, "x" * 5_000_000]
+        results = [{1, 2}, float("nan"), "\ud800", "x" * 1_500_000, "x" * 5_000_000]
         self.jobs.declare_type(self.name, attempts_max=5)
         with self.jobs.worker(self.name, lambda job: results[job.payload], returns_result=True):
             for index in range(len(results)):
@@ -111,6 +115,35 @@ class CancellationTest(OutcomeTest):
             steps.get(timeout=LIMIT)
             self.assertEqual(self.jobs.cancel(run.id).status, "cancelled")
             self.assertEqual(steps.get(timeout=2 * LIMIT), "told")
+
+    def test_cancelled_job_frees_its_place_when_its_handler_ends(self) -> None:
+        told, ending = threading.Event(), threading.Event()
+
+        def handle(job: Job) -> None:
+            if job.payload == "slow":
+                self.jobs.cancel(job.id)
+                job.cancelled.wait(LIMIT)
+                told.set()
+                ending.wait(LIMIT)
+
+        self.jobs.declare_type(self.name, in_flight_max=1)
+        _, following = self.jobs.run(self.name, "slow"), self.jobs.run(self.name, "next")
+        with self.quiet(), self.jobs.worker(self.name, handle, concurrency=2, lease=10 * LIMIT):
+            told.wait(LIMIT)
+            self.assertEqual(self.jobs.get_run(following.id).waiting_reason, "in_flight_limit")
+            ending.set()
+            self.jobs.wait_for(following.id, LIMIT)
+
+    def test_handler_of_a_purged_job_is_told(self) -> None:
+        told: Queue[bool] = Queue()
+
+        def handle(job: Job) -> None:
+            self.client.command("queue.purge", queue=self.queue, scope="all")
+            told.put(job.cancelled.wait(LIMIT))
+
+        self.jobs.run(self.name)
+        with self.quiet(), self.jobs.worker(self.name, handle, lease=10 * LIMIT):
+            self.assertTrue(told.get(timeout=2 * LIMIT))
 
     def test_job_that_is_cancelled_as_it_ends_causes_no_error(self) -> None:
         def handle(job: Job) -> None:

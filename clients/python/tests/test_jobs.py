@@ -1,8 +1,10 @@
 """Jobs, schedules and dead letters."""
 
+from contextlib import suppress
+from datetime import datetime, timedelta, timezone
 from queue import Queue
 
-from synap import Job, NewEvent, PermanentFailure, RejectedError
+from synap import Job, NewEvent, PermanentFailure, RejectedError, TransactionAbortedError, job_queue_of
 
 from .servers import LIMIT, ClientTest, until
 
@@ -50,6 +52,63 @@ class JobTest(ClientTest):
         jobs.delete_schedule(name)
         self.assertEqual(list(jobs.list_schedules(type=name)), [])
         self.assertTrue(all(each.cron for each in jobs.list_schedules()))
+
+    def test_job_of_a_tagged_type_has_options_is_replaced_and_says_why_it_waits(self) -> None:
+        jobs, name = self.client.jobs, "{shop}index"
+        created = jobs.create_type(name, fairness_in_flight_max=2, dedup_window_ms=timedelta(seconds=5))
+        self.assertEqual(
+            (created.queue, created.fairness_in_flight_max, created.dedup_window_ms), (job_queue_of(name), 2, 5000)
+        )
+        run_at = datetime.now(timezone(timedelta(hours=9))) + timedelta(hours=1)
+        id = jobs.run(name, "old", key="k", run_at=run_at, priority=8, ordering_key="o", fairness_key="acme").id
+        run = jobs.get_run(id, with_payload=True)
+        self.assertEqual(
+            (run.priority, run.ordering_key, run.fairness_key, run.waiting_reason, run.payload),
+            (8, "o", "acme", "delay", "old"),
+        )
+        self.assertAlmostEqual(run.run_at_ms or 0, run_at.timestamp() * 1000, delta=500)
+        self.assertTrue(jobs.run(name, "new", key="k", replace=True, delay=3600, delay_max=0.001).replaced)
+        others = [jobs.run(name).id for _ in range(4)]
+        self.assertCountEqual([each.id for each in jobs.scan_runs(name, limit=2)], [id, *others])
+        with jobs.worker(name, lambda job: job.payload, returns_result=True):
+            self.assertEqual(jobs.wait_for(id, LIMIT).result, "new")
+
+    def test_transaction_starts_cancels_and_completes_jobs_which_the_worker_does_not_settle_again(self) -> None:
+        client, name = self.client, self.name
+        client.jobs.create_type(name, attempts_max=2, backoff_ms=10)
+        with client.transaction() as tx:
+            first, second = tx.jobs.run(name, 1), tx.jobs.run(name, 2)
+        with client.transaction() as tx:
+            cancelled = tx.jobs.cancel(second.value.id)
+        self.assertEqual(cancelled.value.status, "cancelled")
+
+        def handle(job: Job) -> object:
+            with suppress(TransactionAbortedError), client.transaction() as tx:
+                tx.require_at_least(name, 2 - job.attempt)
+                tx.jobs.complete(job, {"by": job.attempt})
+                tx.kv.increment(name)
+            return "caught" if job.attempt == 1 else {"not JSON"}
+
+        with self.assertLogs("synap") as logs, client.jobs.worker(name, handle, returns_result=True):
+            self.assertEqual(client.jobs.wait_for(first.value.id, LIMIT).result, {"by": 2})
+        self.assertEqual([each.exc_info and each.exc_info[0] for each in logs.records], [TransactionAbortedError])
+        self.assertEqual(client.kv.get(name), "1")
+
+
+class MessageKeyTest(ClientTest):
+    def test_message_has_a_message_key_and_a_fairness_key(self) -> None:
+        queues, name = self.client.queues, self.name
+        queues.create(name, fairness_in_flight_max=1)
+        queues.publish(name, "old", message_key="k", delay=3600)
+        self.assertTrue(queues.publish(name, "again", message_key="k").duplicate)
+        new = queues.publish(
+            name, "new", message_key="k", fairness_key="acme", replace=True, delay=3600, delay_max=0.001
+        )
+        self.assertTrue(new.replaced)
+        [delivery] = queues.receive(name, wait=LIMIT / 4)
+        self.assertEqual((delivery.text, delivery.message_key, delivery.fairness_key), ("new", "k", "acme"))
+        queues.publish(name, "next", message_key="next", fairness_key="acme")
+        self.assertEqual(queues.peek_by_key(name, "next").waiting_reason, "fairness_limit")
 
 
 class DeadLetterTest(ClientTest):

@@ -5,13 +5,13 @@ export const NUMBERED = new RegExp(
     '|hash\\.(del|p?expire(at)?|incrby(float)?|m?set|setnx|persist)|set\\.(add|move|pop|rem|\\w+store)' +
     '|list\\.(b?[lr]pop|b?move|[lr]pushx?|rpoplpush|l?(insert|rem|set|trim))|bitmap\\.(bitfield|bitop|setbit)' +
     '|sortedset\\.(b?zpop(max|min)|zadd|zincrby|zrem\\w*|\\w+store)|geospatial\\.geoadd|hyperloglog\\.pf(add|merge)' +
-    '|redis\\.call|script\\.eval(sha)?|topic\\.publish|transaction\\.run)$',
+    '|redis\\.call|script\\.eval(sha)?|topic\\.publish|jobs\\.(run|report)|transaction\\.run)$',
 );
 
 /** Commands that change nothing. */
 export const READS = new RegExp(
   '^(info|auth\\.me|changes\\.read|config\\.show|memory\\.usage|cluster\\.(status|groups)' +
-    '|(logs|monitor|replay|jobs|trace)\\.(get|list)_\\w+' +
+    '|(logs|monitor|replay|jobs|trace)\\.(get|list)_\\w+|jobs\\.scan_runs' +
     '|\\w+\\.(list|stats|info|m?get|exists)|key\\.(type|randomkey)' +
     '|kv\\.(dbsize|getrange|keys|scan|strlen|substr|p?ttl|p?expiretime)|pubsub\\.topics|(stream|topic)\\.consume' +
     '|queue\\.(dead|deadget|len|messages|peek|redrivestate)|group\\.(assignment|offsets?)' +
@@ -24,4 +24,4 @@ export const READS = new RegExp(
 
 /** Writes that leave the same state when they are repeated. */
 export const IDEMPOTENT =
-  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join)|jobs\.(cancel|report))$/;
+  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join)|jobs\.cancel)$/;

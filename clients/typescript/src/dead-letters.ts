@@ -7,6 +7,8 @@ export interface DeadLetter {
   error?: string;
   deliveryCount: number;
   lastDiedMs: number;
+  messageKey?: string;
+  fairnessKey?: string;
   headers: Record<string, string>;
 }
 

@@ -7,6 +7,7 @@ export type { EventId, EventMetadata, LiveEvent, NewEvent, RoomEvent, RoomSettin
 export * from './groups.js';
 export * from './hashes.js';
 export { type HttpOptions, type QueryValue, path } from './http.js';
+export { jobQueueOf } from './job-names.js';
 export { JobFailedError, JobTimeoutError, type WaitCallOptions } from './job-waits.js';
 export type { JobWorkerOptions } from './job-worker.js';
 export * from './jobs.js';

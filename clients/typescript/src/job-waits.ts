@@ -2,7 +2,7 @@ import { Fifo } from './calls.js';
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
 import { SynapError, checkOptions, positive, unanswered } from './errors.js';
-import { camel } from './fields.js';
+import { type Fields, camel } from './fields.js';
 import type { JobRun } from './jobs.js';
 import { backoff, onAbort } from './options.js';
 import { pause } from './worker.js';
@@ -56,12 +56,12 @@ export class JobWaits {
   }
 
   /**
-   * Returns the completed run. `start` has the arguments of `jobs.run`, with a key that makes it idempotent.
+   * Returns the completed run. `start` has the arguments of `jobs.run`, with a key that makes it idempotent unless it replaces.
    *
    * A caller keeps its slot until the end, and starts its job only when it has one. Without an open long poll, a busy
    * type could push the run out of the history before its result is read.
    */
-  async completion<R>(id: string, timeoutMs: number, call: WaitCallOptions = {}, start?: object): Promise<JobRun<R>> {
+  async completion<R>(id: string, timeoutMs: number, call: WaitCallOptions = {}, start?: Fields): Promise<JobRun<R>> {
     const deadline = performance.now() + positive('timeoutMs', timeoutMs);
     const hasSlot = this.#takeSlot() || (await this.#nextSlot(timeoutMs, call.signal));
     try {
@@ -73,20 +73,22 @@ export class JobWaits {
     }
   }
 
-  /** Waits until `isWanted` accepts the run. Returns false when the signal aborts. */
-  async until(id: () => string, isWanted: (run: JobRun) => boolean, signal: AbortSignal): Promise<boolean> {
+  /** Returns the run when `isWanted` accepts it. Returns nothing if there is no such job, or when the signal aborts. */
+  async until(id: string, isWanted: (run: JobRun) => boolean, signal: AbortSignal): Promise<JobRun | undefined> {
     for (let failures = 0; !signal.aborted;) {
       const [waitMs, sentAt] = [this.#open < LONG_WAITS_MAX ? WAIT_MS_MAX : SHORT_WAIT_MS, performance.now()];
       try {
-        if (isWanted(await this.#ask('jobs.get_run', { id: id() }, waitMs, { signal }))) return true;
+        const run = await this.#ask('jobs.get_run', { id }, waitMs, { signal });
+        if (isWanted(run)) return run;
       } catch (error) {
-        // The history can lack the job for a moment, and the worker reports an outage itself.
+        // The worker reports an outage itself.
         if (!(error instanceof SynapError)) throw error;
+        if (error.code === 'JOB_NOT_FOUND') break;
       }
       if (performance.now() - sentAt >= waitMs / 2) failures = 0;
       else await pause(backoff(BACKOFF, failures++), signal);
     }
-    return false;
+    return undefined;
   }
 
   #takeSlot(): boolean {
@@ -120,7 +122,7 @@ export class JobWaits {
     timeoutMs: number,
     deadline: number,
     call: WaitCallOptions,
-    start: object | undefined,
+    start: Fields | undefined,
   ): Promise<JobRun<R>> {
     checkOptions('the wait for a job', call, 'signal durability replicas replicasTimeoutMs traceparent');
     let failure: SynapError | undefined;
@@ -133,10 +135,12 @@ export class JobWaits {
       try {
         const run = await this.#ask<R>(start ? 'jobs.run' : 'jobs.get_run', start ?? { id }, waitMs, options);
         if (run.status === 'completed') return run;
-        if (/^(dead|cancelled|unknown)$/.test(run.status)) throw new JobFailedError(run);
+        if (hasEnded(run)) throw new JobFailedError(run);
         start = failure = undefined;
       } catch (error) {
         if (!isTransient(error)) throw error;
+        // A second start that replaces could run the job twice.
+        if (start?.replace && error.outcomeUnknown && performance.now() < deadline) throw error;
         failure = error;
       }
       // A server that replies early, as during a failover, is polled with backoff.
@@ -154,6 +158,10 @@ export class JobWaits {
       this.#open--;
     }
   }
+}
+
+export function hasEnded({ status }: JobRun): boolean {
+  return /^(completed|dead|cancelled|unknown)$/.test(status);
 }
 
 function isTransient(error: unknown): error is SynapError {

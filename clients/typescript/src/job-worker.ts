@@ -1,7 +1,8 @@
 import type { SynapCore } from './client.js';
 import { SynapError, messageOf } from './errors.js';
 import { camel, orIf } from './fields.js';
-import type { JobWaits } from './job-waits.js';
+import { directRunId, jobQueueOf } from './job-names.js';
+import { type JobWaits, hasEnded } from './job-waits.js';
 import type { JobRun } from './jobs.js';
 import type { Held, Settlement } from './leases.js';
 import { type Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
@@ -36,7 +37,7 @@ export class JobWorker extends QueueWorker {
     handler: WorkHandler<Delivery>,
     options: JobWorkerOptions,
   ) {
-    super(synap, `{logs}:jobs:${type}`, handler, options);
+    super(synap, jobQueueOf(type), handler, options);
     this.#type = type;
     this.#waits = waits;
     this.#returnsResult = options.returnsResult ?? false;
@@ -79,7 +80,9 @@ export class JobWorker extends QueueWorker {
 
   protected override async refused(held: Held<Delivery>, error: unknown): Promise<void> {
     const isGone = error instanceof SynapError && GONE.test(error.code);
-    if (isGone && (await this.#isCancelled(held.latest).catch(() => false))) this.#cancel(held);
+    const find = (id: string) =>
+      this.synap.command<object>('jobs.get_run', { id }).then(camel<JobRun>, orIf('JOB_NOT_FOUND', undefined));
+    if (isGone && (await this.#isCancelled(held.latest, find).catch(() => false))) this.#cancel(held);
     else this.failed(error);
   }
 
@@ -95,22 +98,19 @@ export class JobWorker extends QueueWorker {
   /** A prefetched job is watched too, so that its handler does not start after the cancellation. */
   async #watch(held: Held<Delivery>): Promise<void> {
     held.watch = new AbortController();
-    let id = this.#runIdOf(held.latest);
-    const isCancelled = (run: JobRun) => {
-      if (isRunOf(held.latest, run)) return run.status === 'cancelled';
-      id = directRunId(this.#type, held.latest);
-      return false;
-    };
-    if (await this.#waits.until(() => id, isCancelled, held.watch.signal)) this.#cancel(held);
+    const { signal } = held.watch;
+    const isDecided = (run: JobRun) => hasEnded(run) || !isRunOf(held.latest, run);
+    const isCancelled = await this.#isCancelled(held.latest, (id) => this.#waits.until(id, isDecided, signal));
+    if (isCancelled && !signal.aborted) this.#cancel(held);
   }
 
-  async #isCancelled(delivery: Delivery): Promise<boolean> {
-    for (const id of new Set([this.#runIdOf(delivery), directRunId(this.#type, delivery)])) {
-      const found = await this.synap.command<object>('jobs.get_run', { id }).catch(orIf('JOB_NOT_FOUND', undefined));
-      const run = found && camel<JobRun>(found);
+  /** A job that is purged, or whose type is deleted, leaves no run. That counts as a cancellation. */
+  async #isCancelled(delivery: Delivery, find: (id: string) => Promise<JobRun | undefined>): Promise<boolean> {
+    for (const id of new Set([this.#runIdOf(delivery), directRunId(this.#type, delivery.id)])) {
+      const run = await find(id);
       if (run && isRunOf(delivery, run)) return run.status === 'cancelled';
     }
-    return false;
+    return true;
   }
 
   #cancel(held: Held<Delivery>): void {
@@ -118,16 +118,11 @@ export class JobWorker extends QueueWorker {
   }
 
   #runIdOf(delivery: Delivery): string {
-    return delivery.headers.job_id ?? directRunId(this.#type, delivery);
+    return delivery.headers.job_id ?? directRunId(this.#type, delivery.id);
   }
 }
 
-/** The id of the run of a message that was published directly to the queue. */
-export function directRunId(type: string, delivery: Delivery): string {
-  return `${type}:message:${delivery.id}`;
-}
-
-/** A copy of a job's message has the headers of the original, but a run of its own. */
+/** The id of a job can name another message: its successor, a later job with its key, or the original of a copy. */
 function isRunOf(delivery: Delivery, run: JobRun): boolean {
   return run.queue === delivery.queue && (run.messageId ?? delivery.id) === delivery.id;
 }

@@ -1,13 +1,15 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
-import { checkOptions } from './errors.js';
+import { checkOptions, invalid } from './errors.js';
 import { type Fields, camel, pages, snake } from './fields.js';
+import { directRunId } from './job-names.js';
 import { JobWaits, type WaitCallOptions } from './job-waits.js';
-import { JobWorker, type JobWorkerOptions, directRunId } from './job-worker.js';
+import { JobWorker, type JobWorkerOptions } from './job-worker.js';
 import { randomId } from './json.js';
 import { LEASE_OPTIONS } from './leases.js';
 import type { Delivery } from './queue-worker.js';
 import type { DeliveryLimits } from './queues.js';
+import type { WaitingReason } from './stored-messages.js';
 import { embedded } from './values.js';
 import { PermanentFailure, type WorkHandler, type Worker } from './worker.js';
 
@@ -17,6 +19,8 @@ export interface JobTypeSettings extends DeliveryLimits {
   attemptsMax?: number;
   backoffMs?: number;
   timeoutMs?: number;
+  /** The `key` of a job deduplicates for at least this time. */
+  dedupWindowMs?: number;
   /** The address, the secret and the concurrent calls of a webhook. */
   url?: string;
   secret?: string;
@@ -42,9 +46,21 @@ export interface JobOrigin {
 }
 
 export interface RunOptions extends JobOrigin {
-  /** If the history has a job of the type with this key, it is returned and nothing is published. */
+  /** If the type knows a job with this key, it is returned and nothing is published. A cancel frees the key. */
   key?: string;
+  /** Replaces the waiting job of `key`, and restarts its delay. If that job runs, this one waits for its end. */
+  replace?: boolean;
   delayMs?: number;
+  /** With `replace`: the longest total delay since the first of the replaced jobs. */
+  delayMsMax?: number;
+  /** The job waits until then; a past time means now. It excludes `delayMs`. */
+  runAt?: Date;
+  /** 9 runs first, 0 last. */
+  priority?: number;
+  /** Jobs with the same ordering key run one after another. */
+  orderingKey?: string;
+  /** The group of the job, such as its tenant. Groups take turns. */
+  fairnessKey?: string;
 }
 
 export interface RunAndWaitOptions extends RunOptions {
@@ -61,7 +77,7 @@ export interface JobReport<R = unknown> {
   result?: R;
 }
 
-/** A job in the history. Only `getRun`, `waitFor` and `runAndWait` return its result. */
+/** The state of a job. Only `getRun`, `waitFor` and `runAndWait` return its result. */
 export interface JobRun<R = unknown> extends JobOrigin, JobReport<R> {
   id: string;
   type: string;
@@ -75,6 +91,24 @@ export interface JobRun<R = unknown> extends JobOrigin, JobReport<R> {
   lastError?: string;
   schedule?: string;
   tickMs?: number;
+  priority?: number;
+  orderingKey?: string;
+  fairnessKey?: string;
+  /** Why a `waiting` or `failed` job does not run. */
+  waitingReason?: WaitingReason;
+  /** When a delayed job becomes ready. */
+  runAtMs?: number;
+  /** In the result of `run`: the job has replaced a waiting one. */
+  replaced?: boolean;
+  /** From `getRun` with `withPayload`, until the job has completed or is cancelled. */
+  payload?: unknown;
+}
+
+export interface ScanRunsFilter {
+  status?: JobStatus;
+  correlationId?: string;
+  /** The most runs in one call to the server. */
+  limit?: number;
 }
 
 /** A job that a worker has received. */
@@ -87,13 +121,16 @@ export interface Job<T = unknown> extends JobOrigin {
   tickMs?: number;
   /** 1 for the first attempt. */
   attempt: number;
-  /** Stores the progress or the result in the history. */
+  /** The receipt of this attempt's delivery. */
+  receipt: string;
+  /** Stores the progress or the result of this attempt. */
   report(report: JobReport, call?: CommandOptions): Promise<void>;
   /** When the handler returns, the job waits for the delay and runs again. This uses no attempt. */
   postpone(delayMs: number): Promise<void>;
 }
 
 export interface ScheduleSettings {
+  /** A cron expression, or an interval such as `@every 90s`. */
   cron?: string;
   timeZone?: string;
   payload?: unknown;
@@ -138,7 +175,7 @@ export class Jobs {
     this.#waits = new JobWaits(synap);
   }
 
-  /** The handler is `webhook` if there is a `url`, and else `worker`. */
+  /** A name such as `{shop}mail` places the type in the shard of that hash tag. The handler is `webhook` if there is a `url`, and else `worker`. */
   createType(type: string, settings: JobTypeSettings = {}, call?: CommandOptions): Promise<JobType> {
     return this.#ask('create_type', { handler: handlerOf(settings), ...settings, type }, call);
   }
@@ -165,19 +202,19 @@ export class Jobs {
     return this.#list('list', filter, call);
   }
 
-  /** Publishes a job. It is not repeated after a lost connection; with a `key` you can repeat it. */
-  run(type: string, payload?: unknown, options: RunOptions = {}, call?: CommandOptions): Promise<JobRun> {
-    return this.#ask('run', { ...options, type, payload }, call);
+  /** Publishes a job. */
+  async run(type: string, payload?: unknown, options: RunOptions = {}, call?: CommandOptions): Promise<JobRun> {
+    return camel(await this.#synap.command<object>('jobs.run', this.#startOf(type, payload, options), call));
   }
 
-  /** Publishes a job, and waits for it as `waitFor` does. After a lost connection, it repeats the start with its key. */
+  /** Publishes a job, and waits for it as `waitFor` does. */
   async runAndWait<R = unknown>(
     type: string,
     payload?: unknown,
     { timeoutMs = 60_000, key = randomId(), ...options }: RunAndWaitOptions = {},
     call?: WaitCallOptions,
   ): Promise<JobRun<R>> {
-    const start = Object.assign(snake(options), { type, key, payload: embedded(payload, this.#synap) });
+    const start = Object.assign(this.#startOf(type, payload, options), { key });
     return this.#waits.completion(`${type}:${key}`, timeoutMs, call, start);
   }
 
@@ -194,13 +231,25 @@ export class Jobs {
     return this.#ask('cancel', { id }, call);
   }
 
-  getRun<R = unknown>(id: string, call?: CommandOptions): Promise<JobRun<R>> {
-    return this.#ask('get_run', { id }, call);
+  getRun<R = unknown>(id: string, options?: CommandOptions & { withPayload?: boolean }): Promise<JobRun<R>> {
+    const { withPayload, ...call } = options ?? {};
+    return this.#ask('get_run', { id, withPayload }, call);
   }
 
-  /** The newest first. */
+  /** The newest first. Of a large backlog it has only the newest jobs; `scanRuns` has all. */
   listRuns(filter: JobFilter = {}, call?: CommandOptions): AsyncGenerator<JobRun> {
     return this.#list('list_runs', filter, call);
+  }
+
+  /** All jobs of a type: the ended ones, the dead ones, and then the unfinished ones. */
+  async *scanRuns(type: string, filter: ScanRunsFilter = {}, call?: CommandOptions): AsyncGenerator<JobRun> {
+    type Page = { items: Fields[]; nextCursor: string | null };
+    let cursor: string | undefined;
+    do {
+      const page: Page = await this.#ask('scan_runs', { ...filter, type, cursor }, call);
+      yield* page.items.map(camel<JobRun>);
+      cursor = page.nextCursor ?? undefined;
+    } while (cursor !== undefined);
   }
 
   /** Calls the handler for each job of the type, with the rules of a queue's worker. */
@@ -268,18 +317,27 @@ export class Jobs {
     return (await this.#ask<{ times: Fields[] }>('get_times', of, call)).times.map(camel<Tick>);
   }
 
+  /** The arguments of `jobs.run`. */
+  #startOf(type: string, payload: unknown, options: RunOptions): Fields {
+    const { run_at: runAt, ...rest } = snake(options);
+    const runAtMs = (runAt as Partial<Date> | undefined)?.getTime?.();
+    if (runAt !== undefined && !Number.isFinite(runAtMs)) throw invalid('runAt must be a valid Date');
+    return { run_at_ms: runAtMs, ...rest, type, payload: embedded(payload, this.#synap) };
+  }
+
   #jobOf<T>(type: string, delivery: Delivery): Job<T> {
     const message = delivery.json();
     if (typeof message !== 'object' || message === null || Array.isArray(message)) {
       throw new PermanentFailure('the message is not a job');
     }
+    const { receipt, deliveryCount: attempt } = delivery;
     const report: Job['report'] = async (fields, call) => {
-      await this.#ask('report', { ...fields, type, receipt: delivery.receipt }, call);
+      await this.#ask('report', { ...fields, type, receipt }, call);
     };
     const postpone: Job['postpone'] = (delayMs) => delivery.postpone(delayMs);
     // A message that was published directly to the queue can lack these fields.
-    const defaults = { id: directRunId(type, delivery), createdMs: delivery.publishedMs };
-    return Object.assign(defaults, camel<Job<T>>(message), { type, attempt: delivery.deliveryCount, report, postpone });
+    const defaults = { id: directRunId(type, delivery.id), createdMs: delivery.publishedMs };
+    return Object.assign(defaults, camel<Job<T>>(message), { type, attempt, receipt, report, postpone });
   }
 
   async #ask<T>(verb: string, args: object, call?: CommandOptions): Promise<T> {

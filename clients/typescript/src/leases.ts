@@ -48,6 +48,8 @@ export interface Held<D> {
   /** The delay with which the handler has called `postpone`. */
   postponeMs?: number;
   settling?: boolean;
+  /** The server has removed the message. The delivery counts as in flight until the worker settles it. */
+  removed?: boolean;
   /** A transaction of its handler has settled the delivery. */
   committed?: boolean;
   transactions?: HandlerTransactions;
@@ -167,10 +169,13 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     return true;
   }
 
-  /** Gives up a message that the server has removed. Its handler is told, and counts as running until it ends. */
+  /** Gives up a message that the server has removed. Its handler is told, and keeps its place until it ends. */
   protected abandon(job: Held<D>, reason: SynapError): void {
-    this.#drop(job);
-    if (!job.settling) job.controller.abort(reason);
+    if (job.settling || job.committed || this.held.get(job.latest.id) !== job) return;
+    job.removed = true;
+    job.watch?.abort();
+    if (job.handled) job.controller.abort(reason);
+    else this.#discard(job);
   }
 
   /** How to settle a delivery whose handler has returned. An error counts as the handler's. */
@@ -262,7 +267,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       settled = job.committed ? handled : await this.#settleLatest(job, handled, settlement);
     } catch (error) {
       settled = job.latest;
-      if (settlement[0] === 'ack') this.#remember(identity, settlement);
+      if (settlement[0] === 'ack' && !job.removed) this.#remember(identity, settlement);
       await this.refused(job, error);
     }
     if (this.held.get(id) !== job) return;
@@ -274,6 +279,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
   async #settleLatest(job: Held<D>, handled: D, settlement: Settlement): Promise<D> {
     for (;;) {
       const { latest } = job;
+      if (job.removed) return this.#giveBack([latest.receipt]).then(() => latest);
       // The server has counted the expired lease as the failure, so the later delivery gets its own attempt.
       if (settlement[0] === 'nack' && latest.deliveryCount > handled.deliveryCount) return handled;
       const refusal = await this.settleOne(latest.receipt, settlement);
@@ -294,7 +300,8 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       if (thrown instanceof Postpone && this.#family === 'queue') return postponement(thrown.delayMs);
       // A postponement also holds after a failed transaction.
       if (job.postponeMs !== undefined && job.transactions?.state === 'returned') return postponement(job.postponeMs);
-      if (this.held.get(latest.id) === job) this.failed(controller.signal.aborted ? thrown : handlerFailed(thrown));
+      if (this.held.get(latest.id) === job && !job.removed)
+        this.failed(controller.signal.aborted ? thrown : handlerFailed(thrown));
       const error = messageOf(thrown)
         .slice(0, ERROR_CHARS_MAX)
         .replace(/\p{Surrogate}/gu, '\uFFFD');
@@ -309,7 +316,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
 
   async #extend(): Promise<void> {
     const held = [...this.held.values()]
-      .filter((job) => !job.settling && !isCommitted(job) && job.expired !== job.latest.receipt)
+      .filter((job) => !job.settling && !job.removed && !isCommitted(job) && job.expired !== job.latest.receipt)
       .slice(0, HELD_MAX)
       .map((job) => [job, job.latest.receipt] as const);
     if (held.length === 0 || this.synap.state === 'reconnecting') return;
@@ -323,8 +330,14 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       if (!refusal || job.settling || isCommitted(job) || job.latest.receipt !== receipt) continue;
       job.expired = receipt;
       if (job.handled) void this.refused(job, refusal);
-      else this.#drop(job);
+      else this.#discard(job);
     }
+  }
+
+  /** Drops a prefetched delivery that is no longer valid. That of a cancelled job has a place in flight to free. */
+  #discard(job: Held<D>): void {
+    this.#drop(job);
+    this.#giveBack([job.latest.receipt]).catch(this.failed);
   }
 
   #drop(job: Held<D>): void {

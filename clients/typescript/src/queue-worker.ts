@@ -15,6 +15,10 @@ export class QueueMessage {
   readonly deliveryCount: number;
   readonly publishedMs: number;
   readonly headers: Record<string, string>;
+  readonly messageKey?: string;
+  readonly fairnessKey?: string;
+  /** The server has published it for a webhook or a built-in job. */
+  readonly trusted?: boolean;
   readonly #payload: string | Uint8Array;
   readonly #exactValues: boolean;
 
@@ -26,6 +30,9 @@ export class QueueMessage {
     this.deliveryCount = fields.delivery_count as number;
     this.publishedMs = fields.published_ms as number;
     this.headers = fields.headers as Record<string, string>;
+    this.messageKey = fields.message_key as string | undefined;
+    this.fairnessKey = fields.fairness_key as string | undefined;
+    this.trusted = fields.trusted as boolean | undefined;
     this.#payload = valueOf('payload', fields) as string | Uint8Array;
   }
 

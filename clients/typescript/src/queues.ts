@@ -13,6 +13,8 @@ import type { WorkHandler, Worker } from './worker.js';
 export interface DeliveryLimits {
   /** The most messages under a lease, including prefetched ones. */
   inFlightMax?: number;
+  /** The most messages under a lease for each fairness key. */
+  fairnessInFlightMax?: number;
   /** The most deliveries in any window of `ratePeriodMs`. */
   rateMax?: number;
   /** Default: 1,000. */
@@ -44,13 +46,23 @@ export interface PublishOptions {
   maxDeliveries?: number;
   dedupId?: string;
   orderingKey?: string;
+  /** The group of the message, such as its tenant. Within a priority, groups take turns. */
+  fairnessKey?: string;
+  /** While the queue has a message with this key, a further one is a duplicate. */
+  messageKey?: string;
+  /** Replaces the waiting message of `messageKey`, and restarts its delay. If that is leased, this one waits for it. */
+  replace?: boolean;
+  /** With `replace`: the longest total delay since the first of the replaced messages. */
+  delayMsMax?: number;
   headers?: Record<string, string>;
 }
 
 export interface Published {
   id: string;
-  /** The queue already had a message with the `dedupId`. */
+  /** The queue already had a message with the `dedupId` or the `messageKey`. */
   duplicate: boolean;
+  /** The message has replaced a waiting one. */
+  replaced?: boolean;
 }
 
 export interface ReceiveOptions {
@@ -136,9 +148,13 @@ export class Queues {
   }
 
   /** Returns a message without receiving it. */
-  async peek(queue: string, id: string, call?: CommandOptions): Promise<StoredMessage> {
-    const fields = await this.#synap.command<Fields>('queue.peek', { queue, message_id: id }, call);
-    return new StoredMessage(queue, fields, this.#synap.exactValues);
+  peek(queue: string, id: string, call?: CommandOptions): Promise<StoredMessage> {
+    return this.#peek(queue, { message_id: id }, call);
+  }
+
+  /** Returns the newest message with this `messageKey`, without receiving it. */
+  peekByKey(queue: string, messageKey: string, call?: CommandOptions): Promise<StoredMessage> {
+    return this.#peek(queue, { message_key: messageKey }, call);
   }
 
   /** Makes delayed messages ready at once, and returns how many were delayed. */
@@ -243,6 +259,11 @@ export class Queues {
   /** Removes all dead letters, and returns their number. */
   async purgeDeadLetters(queue: string, call?: CommandOptions): Promise<number> {
     return (await this.#synap.command<{ purged: number }>('queue.purge', { queue, scope: 'dead' }, call)).purged;
+  }
+
+  async #peek(queue: string, which: Fields, call?: CommandOptions): Promise<StoredMessage> {
+    const fields = await this.#synap.command<Fields>('queue.peek', { ...which, queue }, call);
+    return new StoredMessage(queue, fields, this.#synap.exactValues);
   }
 
   /** Returns for how many ids the command has succeeded. */

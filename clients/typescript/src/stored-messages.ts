@@ -1,8 +1,20 @@
 import type { Fields } from './fields.js';
 import { QueueMessage } from './queue-worker.js';
 
-/** `waiting`: behind an older message with the same ordering key. */
+/** `waiting`: behind an older message with the same ordering key or message key. */
 export type MessageState = 'ready' | 'delayed' | 'waiting' | 'leased' | 'dead';
+
+/** Why a message or a job is not delivered. `predecessor` is the leased message with the same key. */
+export type WaitingReason =
+  | 'delay'
+  | 'paused'
+  | 'predecessor'
+  | 'ordering_key'
+  | 'fairness_limit'
+  | 'in_flight_limit'
+  | 'rate_limit'
+  | 'no_worker'
+  | 'backlog';
 
 /** A message of a queue without its payload. */
 export interface ListedMessage {
@@ -10,6 +22,10 @@ export interface ListedMessage {
   state: MessageState;
   /** When a delayed message becomes ready. */
   dueMs?: number;
+  waitingReason?: WaitingReason;
+  messageKey?: string;
+  fairnessKey?: string;
+  trusted?: boolean;
   priority: number;
   deliveryCount: number;
   publishedMs: number;
@@ -20,10 +36,12 @@ export interface ListedMessage {
 export class StoredMessage extends QueueMessage implements ListedMessage {
   readonly state: MessageState;
   readonly dueMs?: number;
+  readonly waitingReason?: WaitingReason;
 
   constructor(queue: string, fields: Fields, exactValues = false) {
     super(queue, fields, exactValues);
     this.state = fields.state as MessageState;
     this.dueMs = fields.due_ms as number | undefined;
+    this.waitingReason = fields.waiting_reason as WaitingReason | undefined;
   }
 }

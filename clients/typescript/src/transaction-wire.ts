@@ -1,5 +1,6 @@
 import { SynapError } from './errors.js';
 import type { Fields } from './fields.js';
+import { jobQueueOf } from './job-names.js';
 
 export const REQUIRE = 'transaction.require';
 
@@ -45,5 +46,19 @@ export function settledReceipts(steps: readonly Step[], family: string, place: o
   const settling = ['ack', 'nack', 'reject'].map((verb) => `${family}.${verb}`);
   const isOwn = ({ command, payload }: Step) =>
     settling.includes(command) && Object.entries(place).every(([name, value]) => payload[name] === value);
-  return new Set(steps.filter(isOwn).flatMap(({ payload }) => payload.receipts ?? payload.receipt));
+  return new Set(
+    steps
+      .map(asQueueStep)
+      .filter(isOwn)
+      .flatMap(({ payload }) => payload.receipts ?? payload.receipt),
+  );
+}
+
+/** The completion of a job acknowledges its message. */
+function asQueueStep(step: Step): Step {
+  if (step.command !== 'jobs.report' || step.payload.complete !== true) return step;
+  return {
+    command: 'queue.ack',
+    payload: { queue: jobQueueOf(String(step.payload.type)), receipt: step.payload.receipt },
+  };
 }

@@ -6,6 +6,7 @@ import type { RoomEvent } from './events.js';
 import { type Fields, camel } from './fields.js';
 import { Groups } from './groups.js';
 import { Hashes } from './hashes.js';
+import { type Job, type JobRun, Jobs } from './jobs.js';
 import { RawJson, stringifyJson } from './json.js';
 import { Kv } from './kv.js';
 import { Limits } from './limits.js';
@@ -19,7 +20,7 @@ import { Sets } from './sets.js';
 import { SortedSets } from './sorted-sets.js';
 import { Topics } from './topics.js';
 import { type FailedCondition, REQUIRE, type Step, TransactionAbortedError, explained } from './transaction-wire.js';
-import { stored } from './values.js';
+import { embedded, stored } from './values.js';
 
 /** With `field`, a condition is about that field of a hash. */
 export interface ConditionOptions {
@@ -27,6 +28,12 @@ export interface ConditionOptions {
 }
 
 type CollectionSteps<C> = Omit<C, 'scan'>;
+
+/** The steps that start, cancel and complete jobs. */
+export interface JobSteps extends Pick<Jobs, 'run' | 'cancel'> {
+  /** In the job's handler: acknowledges the job with this result. The worker ignores the handler's return value. */
+  complete(job: Pick<Job, 'type' | 'receipt'>, result?: unknown): Promise<JobRun>;
+}
 
 /** What `build` returns: nothing, or an array of the results that the caller wants. */
 export type TransactionResults = readonly unknown[] | [] | undefined | void;
@@ -59,6 +66,7 @@ export class Transaction {
     | 'discardDeadLetters'
     | 'purgeDeadLetters'
   >;
+  readonly jobs: JobSteps;
   readonly rooms: Pick<Rooms, 'create' | 'delete' | 'publish' | 'publishAll'>;
   readonly topics: Pick<Topics, 'publish'>;
   readonly groups: Pick<Groups, 'createShared' | 'ack' | 'commit' | 'committedOffset'>;
@@ -84,6 +92,7 @@ export class Transaction {
     this.sortedSets = this.#tracked(new SortedSets(core));
     this.limits = this.#tracked(new Limits(core));
     this.queues = this.#tracked(new Queues(core));
+    this.jobs = this.#tracked(jobStepsOf(core));
     this.rooms = this.#tracked(new Rooms(core));
     this.topics = this.#tracked(new Topics(core));
     this.groups = this.#tracked(new Groups(core));
@@ -257,6 +266,12 @@ export class Transaction {
       },
     });
   }
+}
+
+function jobStepsOf(core: SynapCore): JobSteps {
+  const complete: JobSteps['complete'] = async ({ type, receipt }, result) =>
+    camel(await core.command<object>('jobs.report', { type, receipt, complete: true, result: embedded(result, core) }));
+  return Object.assign(new Jobs(core), { complete });
 }
 
 /** Copies the arguments of a step, because the program can change them before the transaction is sent. */

@@ -7,6 +7,7 @@ import {
   type RoomEvent,
   type ChannelMessage,
   type Job,
+  type JobStatus,
   PermanentFailure,
   Postpone,
   type SubscribeOptions,
@@ -25,10 +26,15 @@ type Texts = Record<'op' | 'key' | 'queue' | 'room' | 'group' | 'channel' | 'nam
 type Numbers = Record<'id' | 'client' | 'target' | 'call' | 'timeout_ms' | 'wait_ms' | 'count', number>;
 type JobFields = Record<'type' | 'job' | 'message' | 'result', string> & Record<'attempts_max' | 'delay_ms', number>;
 type WorkerNumbers = Record<'concurrency' | 'lease_ms' | 'lease_max_ms' | 'grace_ms', number>;
+type Optional = Record<'message_key' | 'fairness_key' | 'ordering_key', string> &
+  Record<'priority' | 'run_at_ms' | 'delay_ms_max' | 'in_flight_max' | 'fairness_in_flight_max', number> & {
+    replace: boolean;
+    status: JobStatus;
+  };
 type Request = Texts &
   Numbers &
   JobFields &
-  Partial<WorkerNumbers> & { urls: string[]; token_url?: string; args: object; value: unknown };
+  Partial<WorkerNumbers & Optional> & { urls: string[]; token_url?: string; args: object; value: unknown };
 type Kind = 'text' | 'bytes' | 'json';
 
 const cycle: unknown[] = [];
@@ -155,7 +161,10 @@ function countUpTo(tx: Transaction, { key, count }: Request): Promise<number> {
 
 async function transact(synap: Synap, request: Request): Promise<number | string> {
   try {
-    const [sum] = await synap.transaction((tx) => [countUpTo(tx, request), tx.queues.publish(request.queue, 'job')]);
+    const [sum] = await synap.transaction((tx) => [
+      countUpTo(tx, request),
+      request.type ? tx.jobs.run(request.type, 'job') : tx.queues.publish(request.queue, 'job'),
+    ]);
     return sum;
   } catch (error) {
     if (error instanceof TransactionAbortedError) return error.condition.type;
@@ -168,20 +177,25 @@ function startWorker(synap: Synap, request: Request): void {
   const { id: source, concurrency, lease_ms: leaseMs, lease_max_ms: leaseMaxMs, grace_ms: graceMs } = request;
   const onError = (error: SynapError) => console.error(`worker ${source}: ${error.code} ${error.message}`);
   const options = { concurrency, leaseMs, leaseMaxMs, graceMs, onError };
-  const handle = async (value: string, receipt?: string, ack?: (tx: Transaction) => unknown) => {
+  const handle = async (
+    value: string,
+    receipt: string | undefined,
+    ack: (tx: Transaction, result: string) => unknown,
+  ) => {
     const call = ++calls;
     write({ source, value, call, receipt });
     const finish = await new Promise<Request>((resolve) => handlers.set(call, resolve));
     const { outcome, result, delay_ms } = finish;
     handlers.delete(call);
-    if (outcome === 'commit') return synap.transaction((tx) => [ack?.(tx), countUpTo(tx, finish)]);
+    if (outcome === 'commit')
+      return synap.transaction((tx) => [ack(tx, result), countUpTo(tx, finish)]).then(() => 'ignored');
     if (outcome === 'postpone') throw new Postpone(delay_ms);
     if (outcome !== 'ack') throw outcome === 'reject' ? new PermanentFailure('rejected') : new Error('failed');
     return result;
   };
   const handleJob = (job: Job<string>, signal: AbortSignal) => {
     signal.onabort = () => write({ source, cancelled: true });
-    return handle(job.payload);
+    return handle(job.payload, undefined, (tx, result) => tx.jobs.complete(job, result));
   };
   if (request.type) {
     resources.set(source, synap.jobs.worker(request.type, handleJob, { ...options, returnsResult: true }));
@@ -220,6 +234,48 @@ async function fetchToken(url: string): Promise<string> {
   return response.text();
 }
 
+function sharedOptionsOf({ replace, delay_ms: delayMs, fairness_key: fairnessKey }: Request) {
+  return { replace, delayMs, fairnessKey };
+}
+
+function jobOperations({ jobs }: Synap, request: Request, call: CommandOptions): Record<string, () => unknown> {
+  const { type, key, value, job, timeout_ms: timeoutMs } = request;
+  return {
+    async declare() {
+      const {
+        attempts_max: attemptsMax,
+        in_flight_max: inFlightMax,
+        fairness_in_flight_max: fairnessInFlightMax,
+      } = request;
+      await jobs.declareType(type, { attemptsMax, inFlightMax, fairnessInFlightMax }, call);
+    },
+    async submit() {
+      const { priority, ordering_key: orderingKey, delay_ms_max: delayMsMax, run_at_ms } = request;
+      const runAt = run_at_ms === undefined ? undefined : new Date(run_at_ms);
+      const options = { ...sharedOptionsOf(request), key, priority, orderingKey, delayMsMax, runAt };
+      const { id, replaced = false } = await jobs.run(type, value, options, call);
+      return { id, replaced };
+    },
+    async inspect() {
+      const {
+        status,
+        waitingReason = null,
+        fairnessKey = null,
+        payload = null,
+      } = await jobs.getRun(job, { ...call, withPayload: true });
+      return { status, waiting_reason: waitingReason, fairness_key: fairnessKey, payload };
+    },
+    async scan() {
+      const ids: string[] = [];
+      for await (const { id } of jobs.scanRuns(type, { status: request.status }, call)) ids.push(id);
+      return ids.sort();
+    },
+    run: async () => (await jobs.runAndWait(type, value, { key, timeoutMs }, call)).result,
+    wait: async () => (await jobs.waitFor(job, timeoutMs, call)).result,
+    cancel_job: async () => (await jobs.cancel(job, call)).status,
+  };
+}
+
 function execute(request: Request, call: CommandOptions): unknown {
   const { id, key, queue, room, value } = request;
   const synap = resources.get(request.client) as Synap;
@@ -239,7 +295,8 @@ function execute(request: Request, call: CommandOptions): unknown {
     get: () => synap.kv.get(key, call),
     increment: () => synap.kv.increment(key, 1, call),
     push: () => done(synap.lists.addLast(key, [value as string], call)),
-    publish: () => done(synap.queues.publish(queue, value, {}, call)),
+    publish: () =>
+      done(synap.queues.publish(queue, value, { ...sharedOptionsOf(request), messageKey: request.message_key }, call)),
     append: () => done(synap.rooms.publish(room, { data: value }, call)),
     produce: () => done(synap.topics.publish(request.name, { data: value, key }, call)),
     grow: () => synap.topics.growTo(request.name, request.count, call),
@@ -259,14 +316,9 @@ function execute(request: Request, call: CommandOptions): unknown {
     finish: () => handlers.get(request.call)?.(request),
     promote: () => synap.queues.promote(queue, [request.message], call),
     discard: () => synap.queues.discardDeadLetters(queue, [request.message], call),
-    declare: () => done(synap.jobs.declareType(request.type, { attemptsMax: request.attempts_max }, call)),
-    run: async () =>
-      (await synap.jobs.runAndWait(request.type, value, { key, timeoutMs: request.timeout_ms }, call)).result,
-    wait: async () => (await synap.jobs.waitFor(request.job, request.timeout_ms, call)).result,
-    cancel_job: async () => (await synap.jobs.cancel(request.job, call)).status,
     echo: () => echo(synap, request),
   };
-  const operation = operations[request.op];
+  const operation = operations[request.op] ?? jobOperations(synap, request, call)[request.op];
   if (!operation) throw new Error(`unknown op ${request.op}`);
   return operation();
 }

@@ -35,6 +35,13 @@ describe('results', () => {
     expect(await synap.jobs.waitFor(run.id)).toEqual(run);
   });
 
+  test('a result can be as large as a message', async () => {
+    const [synap, result] = [client(), 'x'.repeat(300_000)];
+    const { type } = await declared(synap);
+    synap.jobs.worker(type, () => result, { returnsResult: true });
+    expect((await synap.jobs.runAndWait(type)).result).toBe(result);
+  });
+
   test('without returnsResult, a return value is not stored', async () => {
     const synap = client();
     const { type } = await declared(synap);
@@ -44,7 +51,7 @@ describe('results', () => {
 
   test.each([
     ['cannot be encoded', () => new Map([[1, 2]])],
-    ['is too large for the server', () => 'x'.repeat(300_000)],
+    ['is too large for the server', () => 'x'.repeat(600_000)],
     ['is too large for the client', () => 'x'.repeat(5 << 20)],
   ])('a result that %s fails the job at once', async (_, handler) => {
     const [synap, errors] = [client(), [] as SynapError[]];
@@ -133,7 +140,7 @@ describe('waits', () => {
 describe('cancellation', () => {
   test('a running handler is told, and a prefetched job does not start', async () => {
     const [[synap, commands], started, ending] = [recording(), [] as unknown[], gate()];
-    const { type, queue } = await declared(synap);
+    const { type, queue } = await declared(synap, { inFlightMax: 2 });
     const [running, prefetched] = [await synap.jobs.run(type, 'running'), await synap.jobs.run(type, 'prefetched')];
     let reason: unknown;
     const handler = async ({ payload }: { payload: unknown }, signal: AbortSignal) => {
@@ -143,17 +150,33 @@ describe('cancellation', () => {
       await ending.opened;
       signal.throwIfAborted();
     };
-    synap.jobs.worker(type, handler, { prefetch: 2 });
+    synap.jobs.worker(type, handler, { prefetch: 2, leaseMs: HOUR_MS });
     await expect.poll(() => commands.filter((each) => each === 'jobs.get_run')).toHaveLength(2);
     for (const { id } of [prefetched, running]) expect((await synap.jobs.cancel(id)).status).toBe('cancelled');
     await expect.poll(() => reason).toMatchObject({ code: 'JOB_CANCELLED' });
     const next = synap.jobs.runAndWait(type, 'next');
-    await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ inFlight: 1 });
+    await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ published: 3, ready: 0, inFlight: 2 });
     expect(started).toEqual(['running']);
     ending.open();
     expect((await synap.jobs.cancel((await next).id)).status).toBe('completed');
     expect(started).toEqual(['running', 'next']);
-    expect(commands).not.toContain('queue.nack');
+    expect(await synap.queues.stats(queue)).toMatchObject({ inFlight: 0 });
+  });
+
+  test('the handler of a purged job is told', async () => {
+    const [synap, told] = [client(), gate()];
+    const { type, queue } = await declared(synap);
+    await synap.jobs.run(type);
+    synap.jobs.worker(
+      type,
+      async (_, signal) => {
+        signal.onabort = told.open;
+        await synap.command('queue.purge', { queue, scope: 'all' });
+        await told.opened;
+      },
+      { leaseMs: HOUR_MS },
+    );
+    await told.opened;
   });
 
   test.each([false, true])('a job that is cancelled as it ends causes no error, result: %s', async (returnsResult) => {

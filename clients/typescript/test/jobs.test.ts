@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Job, PermanentFailure } from '../src/index.js';
-import { all, client, failure, gate, name } from './support.js';
+import { type Job, PermanentFailure, jobQueueOf } from '../src/index.js';
+import { all, client, failure, gate, name, range } from './support.js';
 
 const quiet = { onError: () => {} };
 
@@ -91,4 +91,62 @@ test('dead letters of a shared group are read, redriven and removed', async () =
   expect([await groups.purgeDeadLetters(room, 'g', { offsets: [] }), await groups.purgeDeadLetters(room, 'g')]).toEqual(
     [0, 1],
   );
+});
+
+test('a job of a tagged type has options, is replaced, and says why it waits', async () => {
+  const [{ jobs }, type] = [client(), `{${name()}}index`];
+  const settings = { fairnessInFlightMax: 2, dedupWindowMs: 5_000 };
+  expect(await jobs.createType(type, settings)).toMatchObject({ ...settings, queue: jobQueueOf(type) });
+  const [runAt, options] = [new Date(Date.now() + 3_600_000), { priority: 8, orderingKey: 'o', fairnessKey: 'acme' }];
+  const { id } = await jobs.run(type, 'old', { ...options, key: 'k', runAt });
+  const delayed = await jobs.getRun(id, { withPayload: true });
+  expect(delayed).toMatchObject({ ...options, waitingReason: 'delay', payload: 'old' });
+  expect(delayed.runAtMs).toBeCloseTo(runAt.getTime(), -3);
+  expect(await jobs.run(type, 'new', { key: 'k', replace: true, delayMsMax: 1 })).toMatchObject({ replaced: true });
+  expect((await failure(jobs.run(type, 1, { runAt: new Date(NaN) }))).code).toBe('INVALID_ARGUMENT');
+
+  const others = await Promise.all(range(4).map(async () => (await jobs.run(type)).id));
+  const scanned = await all(jobs.scanRuns(type, { limit: 2 }));
+  expect(scanned.map((each) => each.id).sort()).toEqual([id, ...others].sort());
+  jobs.worker(type, ({ payload }) => payload, { returnsResult: true });
+  expect((await jobs.waitFor(id)).result).toBe('new');
+});
+
+test('a message has a message key and a fairness key', async () => {
+  const [{ queues }, queue, keys] = [client(), name(), { messageKey: 'k', fairnessKey: 'acme' }];
+  await queues.create(queue, { fairnessInFlightMax: 1 });
+  await queues.publish(queue, 'old', { ...keys, delayMs: 3_600_000 });
+  expect(await queues.publish(queue, 'again', keys)).toMatchObject({ duplicate: true });
+  expect(await queues.publish(queue, 'new', { ...keys, replace: true, delayMsMax: 1 })).toMatchObject({
+    replaced: true,
+  });
+  await queues.publish(queue, 'next', { ...keys, messageKey: 'next' });
+  const deliveries = await queues.receive(queue, { max: 2 });
+  expect(deliveries).toMatchObject([keys]);
+  expect(deliveries[0]?.text()).toBe('new');
+  expect(await queues.peekByKey(queue, 'next')).toMatchObject({ waitingReason: 'fairness_limit' });
+});
+
+test('a transaction starts, cancels and completes jobs, which the worker does not settle again', async () => {
+  const [synap, type] = [client(), name()];
+  const { queue } = await synap.jobs.createType(type, { attemptsMax: 2, backoffMs: 10 });
+  const [first, second] = await synap.transaction((tx) => [tx.jobs.run(type, 1), tx.jobs.run(type, 2)]);
+  expect(await synap.transaction((tx) => [tx.jobs.cancel(second.id)])).toMatchObject([{ status: 'cancelled' }]);
+  const errors: unknown[] = [];
+  const handler = async (job: Job) => {
+    const commit = synap.transaction((tx) => {
+      tx.requireAtLeast(type, 2 - job.attempt);
+      return [tx.jobs.complete(job, { by: job.attempt }), tx.kv.increment(type)];
+    });
+    return commit.then(
+      () => 'ignored',
+      () => 'caught',
+    );
+  };
+  const worker = synap.jobs.worker(type, handler, { returnsResult: true, onError: ({ cause }) => errors.push(cause) });
+  expect((await synap.jobs.waitFor(first.id)).result).toEqual({ by: 2 });
+  await worker.close();
+  expect(errors).toMatchObject([{ code: 'TRANSACTION_ABORTED' }]);
+  expect(await synap.kv.get(type)).toBe('1');
+  expect(await synap.queues.stats(queue)).toMatchObject({ acked: 1, depth: 0 });
 });

@@ -57,10 +57,13 @@ export function globOf(name: string): string {
 }
 
 const JOB_QUEUE = '{logs}:jobs:';
+/** Precedes a type that begins with a hash tag. */
+export const TAGGED_JOB_QUEUE = 'synap-jobs:';
 const BUILT_IN_JOB_TYPES = ['PROCESS_RAW_METRICS', 'CLEANUP_LOGS', 'HEALTH_CHECK'];
 
 /** The user's job type whose queue has this stored name. Metrics and traces have only that name. */
 export function jobTypeOf(queue = ''): string | undefined {
+  if (queue.startsWith(`${TAGGED_JOB_QUEUE}{`)) return queue.slice(TAGGED_JOB_QUEUE.length);
   const type = queue.startsWith(JOB_QUEUE) ? queue.slice(JOB_QUEUE.length) : '';
   return type === '' || BUILT_IN_JOB_TYPES.includes(type) ? undefined : type;
 }

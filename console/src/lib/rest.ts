@@ -4,6 +4,8 @@ import { synap } from './session.svelte';
 export interface List<Row> {
   data: Row[];
   metadata: { cursor: string | null; timed_out?: boolean };
+  /** The server has searched only a part of the rows. */
+  truncated?: boolean;
 }
 
 const ROWS_MAX = 1000;
@@ -15,6 +17,10 @@ export function call<Answer>(method: string, route: string, options?: HttpOption
 
 /** The first page of a list that takes the common filters. */
 export async function list<Row>(route: string, query: HttpOptions['query'], signal?: AbortSignal) {
-  const { data, metadata } = await call<List<Row>>('GET', route, { query: { limit: ROWS_MAX, ...query }, signal });
-  return { rows: data, cut: Boolean(metadata.cursor), timedOut: metadata.timed_out === true };
+  const {
+    data,
+    metadata,
+    truncated = false,
+  } = await call<List<Row>>('GET', route, { query: { limit: ROWS_MAX, ...query }, signal });
+  return { rows: data, cut: Boolean(metadata.cursor), timedOut: metadata.timed_out === true, truncated };
 }

@@ -1,14 +1,15 @@
 """The worker of a job type."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from .._calls import log
+from .._job_names import direct_run_id, job_queue_of
 from .._options import pause
-from .._values import Duration, Fields, checked, millis
+from .._values import Duration, Fields, Json, checked, millis
 from ..errors import PermanentFailure, SynapError
 from ._caller import AsyncCaller
 from ._runtime import AsyncCancellation, AsyncFlag, AsyncHandler
@@ -16,6 +17,7 @@ from .queues import AsyncQueueWorker, Delivery
 from .worker import Attempt
 
 BACKOFF = (0.05, 1.0)
+ENDED = ("completed", "dead", "cancelled", "unknown")
 _WATCH_AFTER_SECONDS = 0.25
 WAIT_SECONDS_MAX = 60.0
 _LONG_WAITS_MAX = 500
@@ -23,13 +25,8 @@ _SHORT_WAIT_SECONDS = 1.0
 _RESULT_REFUSED = ("BODY_TOO_LARGE", "INVALID_ARGUMENT", "VALUE_TOO_LARGE")
 
 
-def direct_run_id(type: str, delivery: Delivery) -> str:
-    """The id of the run of a message that was published directly to the queue."""
-    return f"{type}:message:{delivery.message_id}"
-
-
 def _is_run_of(delivery: Delivery, run: Fields) -> bool:
-    """A copy of a job's message has the headers of the original, but a run of its own."""
+    """The id of a job can name another message: its successor, a later job with its key, or the original of a copy."""
     return bool(run["queue"] == delivery.queue and run.get("message_id", delivery.message_id) == delivery.message_id)
 
 
@@ -53,7 +50,7 @@ class AsyncJobWorker(AsyncQueueWorker):
         """When the watch of each running handler begins. `_changed` guards it, and the next."""
         self._watched: dict[Attempt[Delivery], AsyncFlag] = {}
         """The flag that ends each watch."""
-        super().__init__(call, f"{{logs}}:jobs:{type}", handler, concurrency, lease, lease_max, grace)
+        super().__init__(call, job_queue_of(type), handler, concurrency, lease, lease_max, grace)
 
     def _item_of(self, attempt: Attempt[Delivery]) -> object:
         super()._item_of(attempt)
@@ -111,47 +108,56 @@ class AsyncJobWorker(AsyncQueueWorker):
                 self._link.calls.stop_waits()
 
     async def _watch(self, attempt: Attempt[Delivery], over: AsyncFlag) -> None:
-        call, delivery = replace(self._call, is_stopped=over.is_set), attempt.delivery
-        id, failures = self._run_ids(delivery)[0], 0
+        is_cancelled = await self._is_removed(attempt.delivery, partial(self._end_of, attempt.delivery, over))
+        if is_cancelled and not over.is_set():
+            self._abandon(attempt)
+
+    async def _end_of(self, delivery: Delivery, over: AsyncFlag, id: str) -> Json:
+        """Returns the run when it has ended or has another message. Returns None without a run, or after `over`."""
+        call, failures = replace(self._call, is_stopped=over.is_set), 0
         while not over.is_set():
             # With many open calls, the watches take turns at the long polls of the connection.
             wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
             sent = time.monotonic()
             try:
-                run = await call("jobs.get_run", id=id, wait_ms=millis(wait))
+                run = await call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id, wait_ms=millis(wait))
             except SynapError as error:
-                # The history can lack the job for a moment, and the worker reports an outage itself.
+                # The worker reports an outage itself.
                 log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
             else:
-                if not _is_run_of(delivery, run):
-                    id = direct_run_id(self._type, delivery)
-                elif run["status"] == "cancelled":
-                    return self._abandon(attempt)
+                if run is None or run["status"] in ENDED or not _is_run_of(delivery, run):
+                    return run
             failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 await over.wait(pause(failures, BACKOFF))
+        return None
 
     async def _is_cancelled(self, attempt: Attempt[Delivery], code: str) -> bool:
         if code not in ("LEASE_LOST", "MESSAGE_NOT_FOUND"):
             return False
-        for id in self._run_ids(attempt.delivery):
-            try:
-                run = await self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id)
-            except SynapError:
-                return False  # The caller reports the refusal.
-            if run and _is_run_of(attempt.delivery, run):
-                if run["status"] == "cancelled":
-                    self._abandon(attempt)
-                break
+        try:
+            if await self._is_removed(
+                attempt.delivery, lambda id: self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id)
+            ):
+                self._abandon(attempt)
+        except SynapError:
+            return False  # The caller reports the refusal.
         return attempt.cancellation.is_set()
+
+    async def _is_removed(self, delivery: Delivery, find: Callable[[str], Coroutine[Any, Any, Json]]) -> bool:
+        """Whether the job is cancelled. One that is purged, or whose type is deleted, leaves no run."""
+        for id in self._run_ids(delivery):
+            if (run := await find(id)) and _is_run_of(delivery, run):
+                return bool(run["status"] == "cancelled")
+        return True
 
     def _abandon(self, attempt: Attempt[Delivery]) -> None:
         """The handler keeps its place until it ends."""
-        with self._changed:
-            self._held.discard(attempt)
-        attempt.cancellation.set()
+        if not attempt.is_settled:
+            attempt.is_lost = True
+            attempt.cancellation.set()
 
     def _run_ids(self, delivery: Delivery) -> list[str]:
         """The ids that the run of a message can have, the likelier first."""
-        direct = direct_run_id(self._type, delivery)
+        direct = direct_run_id(self._type, delivery.message_id)
         return list(dict.fromkeys([delivery.headers.get("job_id", direct), direct]))

@@ -4,17 +4,20 @@ import secrets
 import time
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
-from typing import Literal
+from datetime import datetime, timedelta
+from typing import Literal, TypeAlias
 
+from .._job_names import direct_run_id
 from .._options import pause
 from .._values import Duration, Fields, Json, arguments, checked, millis, record, seconds
 from ..errors import IndeterminateError, JobFailedError, JobTimeoutError, RejectedError, SynapError, UnavailableError
 from ._caller import TIMEOUT_MAX, AsyncCaller
-from ._job_worker import BACKOFF, WAIT_SECONDS_MAX, AsyncJobWorker, direct_run_id
+from ._job_worker import BACKOFF, ENDED, WAIT_SECONDS_MAX, AsyncJobWorker
 from ._runtime import AsyncCancellation, AsyncHandler, sleep
-from .queues import Delivery
+from .queues import Delivery, WaitingReason
 from .worker import AsyncWorker
+
+JobStatus: TypeAlias = Literal["waiting", "running", "failed", "completed", "dead", "cancelled", "unknown"]
 
 _REPLY_SECONDS = 1.0
 
@@ -34,7 +37,9 @@ class JobType:
     backoff_ms: int = 0
     timeout_ms: int = 0
     concurrency: int | None = None
+    dedup_window_ms: int = 0
     in_flight_max: int = 0
+    fairness_in_flight_max: int = 0
     rate_max: int = 0
     rate_period_ms: int = 1000
     created_ms: int | None = None
@@ -52,11 +57,22 @@ class JobRun:
 
     id: str
     type: str
-    status: Literal["waiting", "running", "failed", "completed", "dead", "cancelled", "unknown"] = "unknown"
+    status: JobStatus = "unknown"
     queue: str
     message_id: str | None = None
     schedule: str | None = None
     tick_ms: int | None = None
+    priority: int | None = None
+    ordering_key: str | None = None
+    fairness_key: str | None = None
+    waiting_reason: WaitingReason | None = None
+    """Why a `waiting` or `failed` job does not run."""
+    run_at_ms: int | None = None
+    """When a delayed job becomes ready."""
+    replaced: bool = False
+    """In the result of `run`: whether the job has replaced a waiting one."""
+    payload: Json = None
+    """From `get_run` with `with_payload`, until the job has completed or is cancelled."""
     attempts: int = 0
     created_ms: int = 0
     started_ms: int | None = None
@@ -121,7 +137,7 @@ class AsyncJob:
     _call: AsyncCaller = field(repr=False, compare=False)
 
     async def report(self, progress: int | None = None, note: str | None = None, result: object = None) -> None:
-        """Stores the progress from 0 to 100, a note or the result in the history."""
+        """Stores the progress from 0 to 100, a note or the result of this attempt."""
         named = {"progress": progress, "note": note, "result": checked(result, self._call.exact_values)}
         await self._call("jobs.report", type=self.type, receipt=self.delivery.receipt, **named)
 
@@ -138,7 +154,7 @@ def _job_fields(type: str, delivery: Delivery) -> Fields:
         sent = delivery.payload
     if not (isinstance(sent, dict) and "job_id" in delivery.headers):
         sent = {"payload": sent}
-    id = delivery.headers.get("job_id", direct_run_id(type, delivery))
+    id = delivery.headers.get("job_id", direct_run_id(type, delivery.message_id))
     return {**sent, "id": id, "type": type, "attempt": delivery.delivery_count, "delivery": delivery}
 
 
@@ -151,6 +167,7 @@ class AsyncJobs:
     async def create_type(
         self, type: str, handler: Literal["worker", "webhook"] = "worker", **settings: int | str | timedelta
     ) -> JobType:
+        """A name such as `{shop}mail` places the type in the shard of that hash tag."""
         return record(JobType, await self._call("jobs.create_type", type=type, handler=handler, **settings))
 
     async def declare_type(
@@ -179,12 +196,35 @@ class AsyncJobs:
         payload: object = None,
         *,
         key: str | None = None,
+        replace: bool = False,
         delay: Duration | None = None,
+        delay_max: Duration | None = None,
+        run_at: datetime | None = None,
+        priority: int | None = None,
+        ordering_key: str | None = None,
+        fairness_key: str | None = None,
         correlation_id: str | None = None,
         causation_id: str | None = None,
     ) -> JobRun:
-        """Publishes a job with a JSON payload. If the history has one with this `key`, that is returned instead."""
-        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        """Publishes a job with a JSON payload. If the type knows a job with this `key`, that is returned instead.
+
+        With `replace`, it replaces the waiting job of the key, and restarts the delay, up to `delay_max` since the
+        first of the replaced jobs. `run_at` excludes `delay`; without a time zone it is local time.
+        """
+        start = self._start(
+            type,
+            payload,
+            run_at,
+            key=key,
+            replace=replace or None,
+            delay_ms=millis(delay),
+            delay_ms_max=millis(delay_max),
+            priority=priority,
+            ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            correlation_id=correlation_id,
+            causation_id=causation_id,
+        )
         return record(JobRun, await self._call("jobs.run", **start))
 
     async def run_and_wait(
@@ -194,13 +234,32 @@ class AsyncJobs:
         *,
         timeout: Duration = 60,
         key: str | None = None,
+        replace: bool = False,
         delay: Duration | None = None,
+        delay_max: Duration | None = None,
+        run_at: datetime | None = None,
+        priority: int | None = None,
+        ordering_key: str | None = None,
+        fairness_key: str | None = None,
         correlation_id: str | None = None,
         causation_id: str | None = None,
     ) -> JobRun:
-        """Publishes a job, and waits as `wait_for` does. After a lost connection, it repeats the start with its key."""
+        """Publishes a job as `run` does, and waits as `wait_for` does."""
         key = secrets.token_hex(16) if key is None else key
-        start = self._start(type, payload, key, delay, correlation_id, causation_id)
+        start = self._start(
+            type,
+            payload,
+            run_at,
+            key=key,
+            replace=replace or None,
+            delay_ms=millis(delay),
+            delay_ms_max=millis(delay_max),
+            priority=priority,
+            ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            correlation_id=correlation_id,
+            causation_id=causation_id,
+        )
         return await self._completion(f"{type}:{key}", timeout, start)
 
     async def wait_for(self, id: str, timeout: Duration = 60) -> JobRun:
@@ -214,13 +273,26 @@ class AsyncJobs:
         """Ends a job that waits or runs, and tells its handler. A run that has ended is returned as it is."""
         return record(JobRun, await self._call("jobs.cancel", id=id))
 
-    async def get_run(self, id: str) -> JobRun:
-        return record(JobRun, await self._call("jobs.get_run", id=id))
+    async def get_run(self, id: str, *, with_payload: bool = False) -> JobRun:
+        return record(JobRun, await self._call("jobs.get_run", id=id, with_payload=with_payload or None))
 
     async def list_runs(self, **filters: int | str) -> AsyncIterator[JobRun]:
-        """Yields the history, newest first."""
+        """Yields the newest first. Of a large backlog it has only the newest jobs; `scan_runs` has all."""
         async for each in self._call.pages("jobs.list_runs", **filters):
             yield record(JobRun, each)
+
+    async def scan_runs(
+        self, type: str, *, status: JobStatus | None = None, correlation_id: str | None = None, limit: int | None = None
+    ) -> AsyncIterator[JobRun]:
+        """Yields all jobs of a type: the ended, the dead, and then the unfinished ones. A call reads up to `limit`."""
+        named = {"type": type, "status": status, "correlation_id": correlation_id, "limit": limit}
+        cursor = None
+        while True:
+            page = await self._call("jobs.scan_runs", **named, cursor=cursor)
+            for each in page["items"]:
+                yield record(JobRun, each)
+            if (cursor := page["next_cursor"]) is None:
+                return
 
     async def create_schedule(self, id: str, type: str, cron: str, **settings: object) -> JobSchedule:
         return await self._schedule("jobs.create_schedule", id=id, type=type, cron=cron, **settings)
@@ -278,18 +350,10 @@ class AsyncJobs:
 
         return AsyncJobWorker(self._call, type, handler, job_of, returns_result, concurrency, lease, lease_max, grace)
 
-    def _start(
-        self,
-        type: str,
-        payload: object,
-        key: str | None,
-        delay: Duration | None,
-        correlation_id: str | None,
-        causation_id: str | None,
-    ) -> Fields:
+    def _start(self, type: str, payload: object, run_at: datetime | None, **named: object) -> Fields:
         """Returns the arguments of `jobs.run`."""
-        named = {"key": key, "delay_ms": millis(delay), "correlation_id": correlation_id, "causation_id": causation_id}
-        return {"type": type, "payload": checked(payload, self._call.exact_values), **named}
+        run_at_ms = None if run_at is None else millis(run_at.timestamp())
+        return {"type": type, "payload": checked(payload, self._call.exact_values), "run_at_ms": run_at_ms, **named}
 
     async def _completion(self, id: str, timeout: Duration, start: Fields | None) -> JobRun:
         """A caller keeps its slot until the end, and starts its job only when it has one.
@@ -324,6 +388,9 @@ class AsyncJobs:
             except (IndeterminateError, UnavailableError) as error:
                 if error.code == "CLIENT_CLOSED":
                     raise
+                # A second start that replaces could run the job twice.
+                if start and start["replace"] and isinstance(error, IndeterminateError) and time.monotonic() < deadline:
+                    raise
                 failure = error
             except RejectedError as error:
                 # The run can just have left the history.
@@ -337,7 +404,7 @@ class AsyncJobs:
                         return record(JobRun, run)
                     start, completed = None, record(JobRun, run)
                     continue
-                if run.get("status") in ("dead", "cancelled", "unknown"):
+                if run.get("status") in ENDED:
                     raise JobFailedError(record(JobRun, run))
                 start = failure = None
             # A server that replies early, as during a failover, is polled with backoff.

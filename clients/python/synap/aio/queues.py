@@ -16,13 +16,26 @@ from ._runtime import AsyncHandler, nothing_to_await
 from .worker import AsyncLeaseWorker, AsyncWorker, Attempt, consumer_name
 
 MessageState: TypeAlias = Literal["ready", "delayed", "waiting", "leased", "dead"]
+WaitingReason: TypeAlias = Literal[
+    "delay",
+    "paused",
+    "predecessor",
+    "ordering_key",
+    "fairness_limit",
+    "in_flight_limit",
+    "rate_limit",
+    "no_worker",
+    "backlog",
+]
 
 
 @dataclass(frozen=True)
 class Published:
     message_id: str
     duplicate: bool
-    """Whether the queue already had a message with this `dedup_id`."""
+    """Whether the queue already had a message with this `dedup_id` or `message_key`."""
+    replaced: bool = False
+    """Whether it has replaced a waiting message."""
 
 
 @dataclass(frozen=True)
@@ -37,6 +50,10 @@ class Delivery:
     ordering_key: str | None
     redelivered: bool = False
     """Whether it was delivered before, also if that ended with a release or a lost connection."""
+    message_key: str | None = None
+    fairness_key: str | None = None
+    trusted: bool = False
+    """Whether the server has published it for a webhook or a built-in job."""
 
     @property
     def text(self) -> str:
@@ -72,13 +89,18 @@ class StoredMessage:
 
     message_id: str
     state: MessageState
-    """`waiting`: behind an older message with the same ordering key."""
+    """`waiting`: behind an older message with the same ordering key or message key."""
+    waiting_reason: WaitingReason | None = None
+    """Why it is not delivered. `predecessor` is the leased message with the same key."""
     due_ms: int | None = None
     """When a delayed message becomes ready."""
     payload: bytes
     headers: dict[str, str] = field(default_factory=dict)
     priority: int
     ordering_key: str | None = None
+    message_key: str | None = None
+    fairness_key: str | None = None
+    trusted: bool = False
     delivery_count: int
     published_ms: int
 
@@ -144,7 +166,14 @@ class AsyncQueues(AsyncLeases[Delivery]):
 
     async def peek(self, queue: str, message_id: str) -> StoredMessage:
         """Returns a message without receiving it. Fails with MESSAGE_NOT_FOUND."""
-        found = await self._call("queue.peek", queue=queue, message_id=message_id)
+        return await self._peek(queue=queue, message_id=message_id)
+
+    async def peek_by_key(self, queue: str, message_key: str) -> StoredMessage:
+        """Returns the newest message with this key, without receiving it. Fails with MESSAGE_NOT_FOUND."""
+        return await self._peek(queue=queue, message_key=message_key)
+
+    async def _peek(self, **named: str) -> StoredMessage:
+        found = await self._call("queue.peek", **named)
         return record(StoredMessage, {**found, "payload": bytes_of(found, "payload")})
 
     async def promote(self, queue: str, *message_ids: str) -> int:
@@ -162,8 +191,17 @@ class AsyncQueues(AsyncLeases[Delivery]):
         max_deliveries: int | None = None,
         dedup_id: str | None = None,
         ordering_key: str | None = None,
+        fairness_key: str | None = None,
+        message_key: str | None = None,
+        replace: bool = False,
+        delay_max: Duration | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> Published:
+        """Within a priority, the messages of different fairness keys, such as tenants, take turns.
+
+        While the queue has a message with the `message_key`, a further one is a duplicate. With `replace` it replaces
+        the waiting one, and restarts the delay, up to `delay_max` since the first of the replaced messages.
+        """
         answer = await self._call(
             "queue.publish",
             queue=queue,
@@ -174,9 +212,13 @@ class AsyncQueues(AsyncLeases[Delivery]):
             max_deliveries=max_deliveries,
             dedup_id=dedup_id,
             ordering_key=ordering_key,
+            fairness_key=fairness_key,
+            message_key=message_key,
+            replace=replace or None,
+            delay_ms_max=millis(delay_max),
             headers=dict(headers) if headers else None,
         )
-        return Published(answer["message_id"], answer["duplicate"])
+        return record(Published, answer)
 
     async def publish_all(self, queue: str, payloads: Iterable[object]) -> list[Published]:
         """Publishes all messages or none."""
@@ -209,6 +251,9 @@ class AsyncQueues(AsyncLeases[Delivery]):
                 each["delivery_count"],
                 each.get("ordering_key"),
                 each.get("redelivered", each["delivery_count"] > 1),
+                each.get("message_key"),
+                each.get("fairness_key"),
+                each.get("trusted", False),
             )
             for each in answer["messages"]
         ]

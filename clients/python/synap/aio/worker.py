@@ -138,6 +138,8 @@ class Attempt(Generic[D]):
     is_hung: bool = False
     is_settled: bool = False
     """Whether a transaction of its handler has settled it."""
+    is_lost: bool = False
+    """Whether its job is cancelled, or the server has refused to extend its lease."""
     postponed: Postpone | None = None
     """Set by `postpone` of the delivery. It takes effect when the handler returns."""
     cancellation: AsyncCancellation = field(default_factory=AsyncCancellation)
@@ -276,7 +278,9 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
             if attempt not in self._held:
                 return
             attempt.runner = runner
-        result, failure = await attempt.transactions.call(self._call_handler, attempt, attempt.cancellation)
+        result, failure = None, None
+        if not attempt.is_lost:
+            result, failure = await attempt.transactions.call(self._call_handler, attempt, attempt.cancellation)
         if isinstance(failure, Postpone) and "queue" in self._source:
             attempt.postponed, failure = failure, None
         elif attempt.postponed and attempt.transactions.has_returned:
@@ -291,7 +295,10 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
             self._held.remove(attempt)
         if attempt.is_settled:
             return
-        if failure is not None:
+        if attempt.is_lost:
+            # The delivery of a cancelled job counts as in flight until it is settled.
+            await self._settle_all("nack", [attempt.delivery], release=True)
+        elif failure is not None:
             await self._fail(attempt.delivery, failure)
         elif attempt.postponed:
             await self._leases.nack(attempt.delivery, delay=attempt.postponed.delay or None, release=True)
@@ -320,12 +327,14 @@ class AsyncLeaseWorker(AsyncWorker, Generic[D]):
         while not await self._ended.wait(self._lease / 3):
             with self._changed:
                 self._replace_hung_handlers()
-                attempts = [each for each in self._held if time.monotonic() < each.extend_until and not each.is_settled]
+                valid = [each for each in self._held if not (each.is_settled or each.is_lost)]
+            attempts = [each for each in valid if time.monotonic() < each.extend_until]
             deliveries = [each.delivery for each in attempts]
             refused = await self._settle_all("extend", deliveries, lease_ms=millis(self._lease))
             with self._changed:
                 lost = [each for each in attempts if each.delivery.receipt in refused and each in self._held]
-                self._held.difference_update(lost)
+                for attempt in lost:
+                    attempt.is_lost = True
                 for attempt in attempts:
                     if attempt.delivery.receipt not in refused:
                         attempt.lease_ends = time.monotonic() + self._lease

@@ -5,11 +5,20 @@
   import { link, route } from '$lib/route.svelte';
   import { Action, Detail, Facts, known, Payload, Problem } from '$ui';
   import { path, stringifyJson } from 'synap-client';
+  import { waitsFor } from '../queues/api';
   import { deadLetters, type Run } from './api';
 
   let { id, onchange }: { id: string; onchange: () => Promise<void> } = $props();
 
   const found = new Poll((signal) => call<Run>('GET', path`/jobs/runs/${id}`, { signal }), 1000);
+
+  /** A payload can be large, so it is read again only when a replacement or a redrive has changed the run. */
+  const revision = $derived(`${found.value?.message_id} ${found.value?.created_ms} ${found.value?.run_at_ms}`);
+  const isFound = $derived(found.value !== undefined);
+  const stored = new Poll(async (signal) => {
+    void revision;
+    return isFound ? call<Run>('GET', path`/jobs/runs/${id}`, { query: { with_payload: true }, signal }) : undefined;
+  }, Infinity);
 
   const isOpen = ({ status }: Run) => ['waiting', 'running', 'failed'].includes(status);
 
@@ -24,10 +33,15 @@
       {
         Type: run.type,
         Status: `${run.status}, ${run.progress} %`,
+        'Waits for': waitsFor(run),
+        'Runs at': time(run.run_at_ms),
         Note: run.note,
         Attempts: count(run.attempts),
         'Last error': run.last_error,
         Queue: run.status === 'dead' ? 'Show the dead letters' : isOpen(run) ? 'Show the message' : '',
+        Priority: run.priority?.toString(),
+        'Ordering key': run.ordering_key,
+        'Fairness key': run.fairness_key,
         Schedule: run.schedule,
         Created: time(run.created_ms),
         Started: time(run.started_ms),
@@ -42,7 +56,7 @@
 </script>
 
 <Detail title="Run {id}" onclose={() => route.replace({ run: undefined })}>
-  <Problem error={found.error} />
+  <Problem error={found.error ?? stored.error} />
   {#if found.value}
     {#if isOpen(found.value)}
       <div>
@@ -52,6 +66,10 @@
       </div>
     {/if}
     <Facts facts={facts(found.value)} />
+    {#if stored.value?.payload !== undefined}<Payload
+        label="Payload"
+        value={stringifyJson(stored.value.payload)}
+      />{/if}
     {#if found.value.result !== undefined}<Payload label="Result" value={stringifyJson(found.value.result)} />{/if}
   {/if}
 </Detail>

@@ -5,6 +5,7 @@
   import { route } from '$lib/route.svelte';
   import { Cut, figure, Problem, Table, type Column } from '$ui';
   import Filter from '../logs/Filter.svelte';
+  import { waitsFor } from '../queues/api';
   import { choices, type Run } from './api';
   import RunDetail from './RunDetail.svelte';
 
@@ -23,6 +24,7 @@
     { name: 'type', label: 'Type', options: { '': 'All', ...choices(types) } },
     { name: 'status', label: 'Status', options: { '': 'All', ...choices(Object.keys(TONES)) } },
     { name: 'schedule', label: 'Schedule' },
+    { name: 'fairness_key', label: 'Fairness key' },
     { name: 'search', label: 'Search', placeholder: 'id or error' },
   ]);
   const asked = $derived(JSON.stringify(route.only(...fields.map(({ name }) => name))));
@@ -33,6 +35,7 @@
     { title: 'Created', text: (row) => second(row.created_ms), href: ({ id }) => route.with({ run: id }), width: 11.5 },
     { title: 'Type', text: ({ type }) => type, width: 12 },
     { title: 'Status', cell: status, width: 10 },
+    { title: 'Waits for', text: waitsFor, width: 11.5 },
     figure('Attempts', 6.5, (row) => row.attempts),
     figure('Duration', 6, (row) => Number(row.ended_ms) - Number(row.started_ms), duration),
     {
@@ -58,4 +61,9 @@
   empty="No run matches. Start one under Types."
 />
 <Cut list={runs.value} advice="Filter to find older runs." />
+{#if runs.value?.truncated}
+  <p class="muted">
+    The backlog is too large to search, so older unfinished jobs are missing. The queue of their type lists them all.
+  </p>
+{/if}
 {#if chosen}{#key chosen}<RunDetail id={chosen} onchange={runs.refresh} />{/key}{/if}

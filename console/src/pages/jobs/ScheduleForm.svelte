@@ -58,7 +58,7 @@
         name="cron"
         label="Cron expression"
         required
-        hint="Minute, hour, day, month, weekday; or a name such as @daily."
+        hint="Minute, hour, day, month, weekday; a name such as @daily; or an interval such as @every 90s."
         bind:value={form.cron}
       />
       <Field name="time_zone" label="Time zone" required bind:value={form.time_zone} />

@@ -11,6 +11,10 @@
   const FIELDS = {
     attempts_max: { label: 'Attempts', hint: 'After this many failed attempts a job is a dead letter.', min: 1 },
     ...SETTINGS['Limits across all workers'],
+    dedup_window_ms: {
+      ...SETTINGS['Size and retention'].dedup_window_ms,
+      hint: 'The key of a job deduplicates for at least this time.',
+    },
   };
   const NAMES = Object.keys(FIELDS) as (keyof typeof FIELDS)[];
   /** Only these are sent, so a change that another user makes to another setting stays. */

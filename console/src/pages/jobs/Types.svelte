@@ -29,9 +29,10 @@
     { title: 'Actions', cell: actions, width: 14.5 },
   ];
 
-  function limits({ in_flight_max, rate_max, rate_period_ms }: JobType): string {
+  function limits({ in_flight_max, fairness_in_flight_max, rate_max, rate_period_ms }: JobType): string {
     const rate = `${count(rate_max)}${rate_period_ms === 1000 ? '/s' : ` per ${duration(rate_period_ms)}`}`;
-    return [in_flight_max && `${count(in_flight_max)} at once`, rate_max && rate].filter(Boolean).join(', ');
+    const perKey = fairness_in_flight_max && `${count(fairness_in_flight_max)} per fairness key`;
+    return [in_flight_max && `${count(in_flight_max)} at once`, perKey, rate_max && rate].filter(Boolean).join(', ');
   }
 
   async function add() {
@@ -71,7 +72,13 @@
 
 <div>
   <Action label="Add a type" submit="Add" primary run={add}>
-    <Field name="type" label="Name" required bind:value={form.type} />
+    <Field
+      name="type"
+      label="Name"
+      required
+      hint="A hash tag, as in {'{shop}'}mail, places a worker type in the shard of that tag."
+      bind:value={form.type}
+    />
     <Field
       name="handler"
       label="Handler"

@@ -1,6 +1,6 @@
 import { call } from '$lib/rest';
 import { link, route } from '$lib/route.svelte';
-import { parseJson } from 'synap-client';
+import { parseJson, type WaitingReason } from 'synap-client';
 
 export interface JobType extends Record<'waiting' | 'running' | 'completed' | 'dead_letters', number> {
   type: string;
@@ -10,6 +10,8 @@ export interface JobType extends Record<'waiting' | 'running' | 'completed' | 'd
   paused: boolean;
   attempts_max: number;
   in_flight_max: number;
+  fairness_in_flight_max: number;
+  dedup_window_ms: number;
   rate_max: number;
   rate_period_ms: number;
   workers_connected?: number;
@@ -46,7 +48,16 @@ export interface Run {
   last_error?: string;
   note?: string;
   result?: unknown;
+  priority?: number;
+  ordering_key?: string;
+  fairness_key?: string;
+  waiting_reason?: WaitingReason;
+  run_at_ms?: number;
+  payload?: unknown;
 }
+
+/** What a copy of a job inherits. */
+export type OriginalJob = Pick<Run, 'payload' | 'correlation_id' | 'priority' | 'ordering_key' | 'fairness_key'>;
 
 export const choices = (values: string[]) => Object.fromEntries(values.map((each) => [each, each]));
 

@@ -18,6 +18,8 @@
     { name: 'Expires', value: message.expires_at_ms ? time(message.expires_at_ms) : '' },
     { name: 'Priority', value: String(message.priority) },
     { name: 'Ordering key', value: nameOf(message.ordering_key, message.ordering_key_base64) },
+    { name: 'Fairness key', value: nameOf(message.fairness_key, message.fairness_key_base64) },
+    { name: 'Message key', value: nameOf(message.message_key, message.message_key_base64) },
   ]);
 </script>
 

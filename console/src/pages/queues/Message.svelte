@@ -6,8 +6,9 @@
   import { link, route } from '$lib/route.svelte';
   import { Action, Detail, Facts, Problem, type Fact } from '$ui';
   import { parseJson, SynapError } from 'synap-client';
+  import type { OriginalJob } from '../jobs/api';
   import RunJob from '../jobs/RunJob.svelte';
-  import { ask, discard, promote, REASONS, STATES, titleOf, type Outcome, type Stored } from './api';
+  import { ask, discard, promote, REASONS, STATES, titleOf, waitsFor, type Outcome, type Stored } from './api';
   import Content from './Content.svelte';
   import Publish from './Publish.svelte';
 
@@ -15,7 +16,7 @@
     $props();
 
   /** A payload can be large, so the message is read again only when its row changes. */
-  const revision = $derived(`${listed?.state} ${listed?.deliveries_total} ${listed?.due_ms}`);
+  const revision = $derived(`${listed?.state} ${listed?.deliveries_total} ${listed?.due_ms} ${listed?.waiting_reason}`);
   const poll = new Poll(async (signal) => {
     void revision;
     try {
@@ -36,10 +37,10 @@
   }
 
   /** A client can also publish any bytes to the queue of a job type. */
-  function jobOf({ payload = '' }: Stored): { payload?: unknown; correlation_id?: string } | undefined {
+  function jobOf({ payload = '', priority, ordering_key, fairness_key }: Stored): OriginalJob | undefined {
     try {
       const job = parseJson(payload);
-      return job instanceof Object && 'payload' in job ? job : undefined;
+      return job instanceof Object && 'payload' in job ? { ...job, priority, ordering_key, fairness_key } : undefined;
     } catch {
       return undefined;
     }
@@ -61,11 +62,14 @@
     deliveries_total,
     deaths = 0,
     due_ms,
+    waiting_reason,
+    message_key,
     headers,
   }: Stored): Fact[] {
-    const run = (jobType && headers.job_id) || '';
+    const run = (jobType && (message_key ?? headers.job_id)) || '';
     return [
       { name: 'State', value: STATES[state], note: state === 'dead' ? `(${REASONS[reason] ?? reason})` : undefined },
+      { name: 'Waits for', value: waitsFor({ waiting_reason }) },
       { name: 'Due', value: due_ms ? time(due_ms) : '' },
       { name: 'Run', value: run, href: link('jobs', { tab: 'runs', run }) },
       { name: 'Last error', value: nameOf(error, error_base64) },

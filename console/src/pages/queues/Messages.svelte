@@ -7,7 +7,7 @@
   import { route } from '$lib/route.svelte';
   import { Action, Problem, Table, type Column } from '$ui';
   import { SvelteSet } from 'svelte/reactivity';
-  import { ask, dueText, promote, REASONS, STATES, type ListPage, type Stored } from './api';
+  import { ask, dueText, promote, REASONS, STATES, waitsFor, type ListPage, type Stored } from './api';
   import Message from './Message.svelte';
   import Selection from './Selection.svelte';
 
@@ -41,6 +41,7 @@
   };
   const ofMessages: Column<Stored>[] = $derived([
     { title: 'State', width: 8, text: ({ state }) => STATES[state] },
+    { title: 'Waits for', width: 11.5, text: waitsFor },
     { title: 'Published', width: 11.5, text: (row) => second(row.published_ms) },
     ...(page.value?.data.some(({ due_ms }) => due_ms) ? [dueColumn] : []),
     { title: 'Priority', width: 5.5, numeric: true, text: (row) => count(row.priority) },

@@ -4,15 +4,18 @@
   import { Draft, pairsOf } from '$lib/draft.svelte';
   import { Action, BytesField, Field } from '$ui';
   import { ask, titleOf, type Message } from './api';
+  import DeliveryOptions, { argumentsOf, type Options } from './DeliveryOptions.svelte';
   import { MILLIS_MAX } from './Setting.svelte';
 
   let { queue, original, onchange }: { queue: string; original?: Message; onchange: () => Promise<void> } = $props();
 
+  const KEY = { name: 'message_key', label: 'Message key', hint: 'The queue keeps one message for each key.' };
+
   let draft = $state.raw(new Draft());
-  let open = $state(false);
   let headers = $state('');
-  let numbers = $state<{ priority?: number; delay_ms?: number; ttl_ms?: number }>({});
-  let texts = $state({ ordering_key: '', dedup_id: '' });
+  let options = $state<Options>({});
+  let ttlMs = $state<number>();
+  let dedupId = $state('');
 
   const linesOf = (pairs: Record<string, string>) =>
     Object.entries(pairs)
@@ -23,22 +26,28 @@
     if (!original) return;
     draft = new Draft(bytesOf(original.payload, original.payload_base64));
     headers = linesOf(original.headers);
-    numbers = { priority: original.priority };
-    texts = { ordering_key: original.ordering_key ?? '', dedup_id: '' };
+    const { priority, ordering_key, fairness_key } = original;
+    options = { priority, ordering_key, fairness_key };
+    ttlMs = undefined;
+    dedupId = '';
   }
 
   async function publish() {
-    const { message_id, duplicate } = await ask<{ message_id: string; duplicate: boolean }>(queue, 'publish', {
-      ...numbers,
-      ordering_key: texts.ordering_key || undefined,
-      dedup_id: texts.dedup_id || undefined,
+    type Published = { message_id: string; duplicate: boolean; replaced?: boolean };
+    const { message_id, duplicate, replaced } = await ask<Published>(queue, 'publish', {
+      ...argumentsOf(options, KEY.name),
+      ttl_ms: ttlMs,
+      dedup_id: dedupId || undefined,
       // Reading the lines would change a value with a line break or with spaces at its ends.
       headers: original && headers === linesOf(original.headers) ? original.headers : pairsOf(headers, 'headers'),
       payload_base64: toBase64(draft.bytes('payload')),
     });
-    if (duplicate) throw new Error(`Nothing was published: message ${message_id} has this 'dedup_id'.`);
+    if (duplicate) {
+      const known = [dedupId && "'dedup_id'", options.key && "'message_key'"].filter(Boolean).join(' or ');
+      throw new Error(`Nothing was published: message ${message_id} has this ${known}.`);
+    }
     await onchange();
-    return `Message ${message_id} is published.`;
+    return `Message ${message_id} ${replaced ? 'has replaced the waiting one' : 'is published'}.`;
   }
 </script>
 
@@ -51,38 +60,13 @@
   run={publish}
 >
   {#if original}<p>This publishes another message. The dead letter stays until you delete it.</p>{/if}
-  {#if original?.headers_base64?.length || original?.ordering_key_base64}
-    <p class="banner warn">The copy leaves out the headers and the ordering key that are not text.</p>
+  {#if original?.headers_base64?.length || original?.ordering_key_base64 || original?.fairness_key_base64}
+    <p class="banner warn">The copy leaves out the headers and the keys that are not text.</p>
   {/if}
   <BytesField name="payload" label="Payload" bind:draft />
-  <details bind:open>
-    <summary>Options</summary>
-    <div class="stack">
-      <Field
-        name="priority"
-        label="Priority"
-        type="number"
-        min={0}
-        max={9}
-        hint="9 is delivered first."
-        bind:value={numbers.priority}
-      />
-      <Field name="delay_ms" label="Delay (ms)" type="number" min={0} max={MILLIS_MAX} bind:value={numbers.delay_ms} />
-      <Field name="ttl_ms" label="TTL (ms)" type="number" min={0} max={MILLIS_MAX} bind:value={numbers.ttl_ms} />
-      <Field
-        name="ordering_key"
-        label="Ordering key"
-        hint="Messages with the same key are delivered one after another."
-        bind:value={texts.ordering_key}
-      />
-      <Field name="dedup_id" label="Deduplication id" bind:value={texts.dedup_id} />
-      <Field name="headers" label="Headers" type="lines" placeholder="name: value" bind:value={headers} />
-    </div>
-  </details>
+  <DeliveryOptions key={KEY} bind:options>
+    <Field name="ttl_ms" label="TTL (ms)" type="number" min={0} max={MILLIS_MAX} bind:value={ttlMs} />
+    <Field name="dedup_id" label="Deduplication id" bind:value={dedupId} />
+    <Field name="headers" label="Headers" type="lines" placeholder="name: value" bind:value={headers} />
+  </DeliveryOptions>
 </Action>
-
-<style>
-  details > div {
-    margin-top: 0.75rem;
-  }
-</style>

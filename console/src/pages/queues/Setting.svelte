@@ -25,7 +25,7 @@
       prefetch: { label: 'Prefetch', hint: 'The maximum in-flight messages per consumer; 0: no limit.', max: INT_MAX },
       default_priority: { label: 'Default priority', hint: '9 is delivered first, 0 last.', max: 9 },
       fairness_every: {
-        label: 'Fairness',
+        label: 'Priority fairness',
         hint: 'Every Nth delivery takes the lowest priority; 0: never.',
         max: INT_MAX,
       },
@@ -34,6 +34,11 @@
       in_flight_max: {
         label: 'Max in flight',
         hint: 'How many messages all workers together may hold; 0: no limit.',
+        max: INT_MAX,
+      },
+      fairness_in_flight_max: {
+        label: 'In flight per fairness key',
+        hint: 'How many of them may have the same fairness key, such as a tenant; 0: no limit.',
         max: INT_MAX,
       },
       rate_max: { label: 'Rate limit', hint: 'The most deliveries in any rate period; 0: no limit.', max: INT_MAX },

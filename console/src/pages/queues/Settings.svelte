@@ -11,7 +11,7 @@
   /** Only these are sent, so a change that another user makes to another setting stays. */
   let edited = $state<Record<string, number | string | undefined>>({});
 
-  const shown = (name: string) => (name in edited ? edited[name] : String(settings[name]));
+  const shown = (name: string) => (name in edited ? edited[name] : String(settings[name] ?? 0));
 
   async function save() {
     await ask(queue, 'create', edited);

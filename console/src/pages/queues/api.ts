@@ -1,9 +1,9 @@
 import { duration } from '$lib/format';
 import type { Samples } from '$lib/history.svelte';
 import { internalObjects } from '$lib/internal.svelte';
-import { isInternalName, isText, jobTypeOf, nameOf, segmentOf } from '$lib/names';
+import { isInternalName, isText, jobTypeOf, nameOf, segmentOf, TAGGED_JOB_QUEUE } from '$lib/names';
 import { synap } from '$lib/session.svelte';
-import { SynapError, type QueryValue } from 'synap-client';
+import { SynapError, type QueryValue, type WaitingReason } from 'synap-client';
 
 export interface Counts {
   depth: number;
@@ -46,6 +46,10 @@ export interface Message {
   expires_at_ms?: number;
   ordering_key?: string;
   ordering_key_base64?: string;
+  message_key?: string;
+  message_key_base64?: string;
+  fairness_key?: string;
+  fairness_key_base64?: string;
   headers: Record<string, string>;
   headers_base64?: [string, string][];
   payload?: string;
@@ -55,6 +59,7 @@ export interface Message {
 export interface Stored extends Message {
   state: 'ready' | 'delayed' | 'waiting' | 'leased' | 'dead';
   due_ms?: number;
+  waiting_reason?: WaitingReason;
   deliveries_total: number;
   payload_length: number;
   preview?: string;
@@ -86,6 +91,22 @@ export const STATES = {
   leased: 'in flight',
   dead: 'dead letter',
 };
+
+const WAITING_REASONS: Record<WaitingReason, string> = {
+  delay: 'its delay',
+  paused: 'the end of the pause',
+  predecessor: 'its running predecessor',
+  ordering_key: 'its ordering key',
+  fairness_limit: 'its fairness key limit',
+  in_flight_limit: 'the in-flight limit',
+  rate_limit: 'the rate limit',
+  no_worker: 'a worker to connect',
+  backlog: 'its turn',
+};
+
+/** What a message or a job waits for; empty if it does not wait. */
+export const waitsFor = ({ waiting_reason }: { waiting_reason?: WaitingReason }) =>
+  waiting_reason ? WAITING_REASONS[waiting_reason] : '';
 
 export const REASONS: Record<string, string> = {
   rejected: 'rejected',
@@ -184,7 +205,8 @@ export async function listQueues(signal: AbortSignal): Promise<Listed[]> {
 /** The queues whose names contain the text. */
 export function matching<Row extends Listed>(queues: Row[], text: string): Row[] {
   const all = internalObjects.shownFor(text);
-  const searched = (name: string) => (isInternalName(text) ? name : (jobTypeOf(name) ?? name)).toLowerCase();
+  const isStoredName = isInternalName(text) || text.startsWith(TAGGED_JOB_QUEUE);
+  const searched = (name: string) => (isStoredName ? name : (jobTypeOf(name) ?? name)).toLowerCase();
   return queues.filter(
     ({ name, internal }) => (all || !internal || jobTypeOf(name)) && searched(name).includes(text.toLowerCase()),
   );

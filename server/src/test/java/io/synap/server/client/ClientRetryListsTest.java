@@ -43,11 +43,9 @@ final class ClientRetryListsTest {
         assertThat(lists.apply("NUMBERED"))
                 .isEqualTo(namesOf(command -> command.retrySafety() == RetrySafety.IN_SESSION));
         assertThat(lists.apply("READS")).contains("kv.get").isSubsetOf(namesOf(command -> !command.writes()));
-        // Workers retry the report of a job, although its descriptor does not ask clients to.
         assertThat(lists.apply("IDEMPOTENT"))
                 .contains("queue.create")
-                .isSubsetOf(namesOf(command -> command.retrySafety() == RetrySafety.FREELY
-                        || command.name().equals("jobs.report")));
+                .isSubsetOf(namesOf(command -> command.retrySafety() == RetrySafety.FREELY));
     }
 
     private static Set<String> namesOf(Predicate<CommandSpec> filter) {
