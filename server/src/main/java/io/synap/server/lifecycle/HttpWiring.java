@@ -7,6 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.discovery.PendingGroupRule;
 import io.synap.server.cluster.membership.ClusterAdmin;
@@ -43,6 +44,8 @@ import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.job.JobRunService;
+import io.synap.server.data.job.JobTypeHost;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
@@ -152,6 +155,13 @@ final class HttpWiring implements ServerAdmin {
             CompletionEventPublisher completions,
             ExtensionHost extensionHost,
             PerformanceMonitor performance) {
+        JobRunService jobs = new JobRunService(
+                storage.node(),
+                new JobRunService.Settings(
+                        config.jobs().enabled(), config.persistence().fsync() != FsyncPolicy.ALWAYS),
+                new JobTypeHost(extensionHost::repairJobQueue, extensionHost::onJobCancelled),
+                completions::onCompleted);
+        telemetry.add(jobs.metrics());
         return new HandlerDependencies(
                 storage.node(),
                 control,
@@ -176,7 +186,8 @@ final class HttpWiring implements ServerAdmin {
                 audit,
                 extensionHost,
                 completions::onCompleted,
-                new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
+                new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()),
+                jobs);
     }
 
     HttpApiServer.Setup createServerSetup(
