@@ -18,6 +18,8 @@ log = logging.getLogger("synap")
 
 _TEMPORARY = ("NO_LEADER", "SHARD_MOVING", "SHUTTING_DOWN", "STARTING")
 _SESSION_WINDOW = 4096
+# A session keeps 256 KiB of results, and a result has up to 16,000 bytes.
+_WAIT_SESSION_WINDOW = 16
 _ENVELOPE_BYTES_MAX = 180
 # The server forgets a session after ten minutes.
 _REPEAT_SECONDS_MAX = 9 * 60
@@ -30,7 +32,8 @@ _WRITE_DOUBLINGS_MAX = 4
 class Session:
     """Numbers writes, so that the server executes a repeated one once."""
 
-    def __init__(self) -> None:
+    def __init__(self, window: int) -> None:
+        self._window = window
         self.id = secrets.token_hex(16).encode()
         self.lowest = 1
         """All lower numbers are answered."""
@@ -39,7 +42,7 @@ class Session:
 
     @property
     def is_full(self) -> bool:
-        return self._next - self.lowest >= _SESSION_WINDOW
+        return self._next - self.lowest >= self._window
 
     def take(self) -> int:
         self._next += 1
@@ -147,9 +150,9 @@ class Calls:
         self._changed = changed
         self._backoff = backoff
         self._message_bytes_max = message_bytes_max
-        self._session = Session()
-        self._idle_sessions: list[Session] = []
-        """A long poll has a session to itself, because its number would stop the window of all writes."""
+        self._session = Session(_SESSION_WINDOW)
+        self._wait_sessions: list[Session] = []
+        """Long polls have sessions of their own, because their numbers would stop the window of all writes."""
         self._last_id = 0
         self._cancels: OrderedDict[int, Call] = OrderedDict()
         self._unsent: OrderedDict[int, Call] = OrderedDict()
@@ -215,7 +218,7 @@ class Calls:
                 continue
             if call.is_numbered and self._refused_writes and queue is self._unsent:
                 return None
-            if not call.number and call.is_numbered and not self._number(call, alone=wait_millis > 0):
+            if not call.number and call.is_numbered and not self._number(call, waits=wait_millis > 0):
                 return None
             del queue[call.id]
             call.in_flight = True
@@ -225,9 +228,13 @@ class Calls:
             return call.message(wait_millis)
         return None
 
-    def _number(self, call: Call, alone: bool) -> bool:
-        if alone:
-            call.session = self._idle_sessions.pop() if self._idle_sessions else Session()
+    def _number(self, call: Call, waits: bool) -> bool:
+        if waits:
+            # They share them, because a shard holds only 10,000 sessions.
+            call.session = next((each for each in self._wait_sessions if not each.is_full), None)
+            if call.session is None:
+                call.session = Session(_WAIT_SESSION_WINDOW)
+                self._wait_sessions.append(call.session)
         elif self._session.is_full:
             return False
         else:
@@ -399,8 +406,6 @@ class Calls:
         self._dequeue(call)
         if call.session:
             call.session.answered(call.number)
-            if call.session is not self._session:
-                self._idle_sessions.append(call.session)
         self._changed()
 
     def _dequeue(self, call: Call) -> None:

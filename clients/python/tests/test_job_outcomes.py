@@ -246,6 +246,8 @@ class EventLoopTest(OutcomeTest, AsyncTest):
         ):
             runs = await asyncio.gather(*(jobs.run_and_wait(self.name, each, timeout=LIMIT) for each in range(1300)))
         self.assertEqual([run.result for run in runs], list(range(1300)))
+        # A session for each caller would let a dozen clients use all that a shard has.
+        self.assertLess(len(self.near._call.link.calls._wait_sessions), 200)
 
     async def test_caller_above_the_limit_starts_no_job_and_cancelled_ones_free_their_slots(self) -> None:
         jobs = self.near.jobs
