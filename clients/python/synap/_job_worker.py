@@ -12,8 +12,8 @@ from ._calls import log
 from ._job_names import direct_run_id, job_queue_of
 from ._options import pause
 from ._runtime import Cancellation, Flag, Handler
-from ._values import Duration, Json, checked, millis
-from .aio._job_worker import _LONG_WAITS_MAX, _RESULT_REFUSED, _SHORT_WAIT_SECONDS, _WATCH_AFTER_SECONDS, _is_run_of
+from ._values import Duration, checked, millis
+from .aio._job_worker import _LONG_WAITS_MAX, _RESULT_REFUSED, _SHORT_WAIT_SECONDS, _WATCH_AFTER_SECONDS
 from .aio._job_worker import BACKOFF as BACKOFF
 from .aio._job_worker import ENDED as ENDED
 from .aio._job_worker import WAIT_SECONDS_MAX as WAIT_SECONDS_MAX
@@ -100,13 +100,7 @@ class JobWorker(QueueWorker):
                 self._link.calls.stop_waits()
 
     def _watch(self, attempt: Attempt[Delivery], over: Flag) -> None:
-        is_cancelled = self._is_removed(attempt.delivery, partial(self._end_of, attempt.delivery, over))
-        if is_cancelled and not over.is_set():
-            self._abandon(attempt)
-
-    def _end_of(self, delivery: Delivery, over: Flag, id: str) -> Json:
-        """Returns the run when it has ended or has another message. Returns None without a run, or after `over`."""
-        call, failures = replace(self._call, is_stopped=over.is_set), 0
+        call, id, failures = replace(self._call, is_stopped=over.is_set), self._run_id(attempt), 0
         while not over.is_set():
             # With many open calls, the watches take turns at the long polls of the connection.
             wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
@@ -117,29 +111,25 @@ class JobWorker(QueueWorker):
                 # The worker reports an outage itself.
                 log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
             else:
-                if run is None or run["status"] in ENDED or not _is_run_of(delivery, run):
-                    return run
+                if run and run["status"] == "cancelled":
+                    self._abandon(attempt)
+                if run is None or run["status"] in ENDED:
+                    return
             failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 over.wait(pause(failures, BACKOFF))
-        return None
 
     def _is_cancelled(self, attempt: Attempt[Delivery], code: str) -> bool:
+        """A job that is purged, or whose type is deleted, leaves no run. That counts as a cancellation."""
         if code not in ("LEASE_LOST", "MESSAGE_NOT_FOUND"):
             return False
         try:
-            if self._is_removed(attempt.delivery, lambda id: self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id)):
-                self._abandon(attempt)
+            run = self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=self._run_id(attempt))
         except SynapError:
             return False  # The caller reports the refusal.
+        if run is None or run["status"] == "cancelled":
+            self._abandon(attempt)
         return attempt.cancellation.is_set()
-
-    def _is_removed(self, delivery: Delivery, find: Callable[[str], Json]) -> bool:
-        """Whether the job is cancelled. One that is purged, or whose type is deleted, leaves no run."""
-        for id in self._run_ids(delivery):
-            if (run := find(id)) and _is_run_of(delivery, run):
-                return bool(run["status"] == "cancelled")
-        return True
 
     def _abandon(self, attempt: Attempt[Delivery]) -> None:
         """The handler keeps its place until it ends."""
@@ -147,7 +137,6 @@ class JobWorker(QueueWorker):
             attempt.is_lost = True
             attempt.cancellation.set()
 
-    def _run_ids(self, delivery: Delivery) -> list[str]:
-        """The ids that the run of a message can have, the likelier first."""
-        direct = direct_run_id(self._type, delivery.message_id)
-        return list(dict.fromkeys([delivery.headers.get("job_id", direct), direct]))
+    def _run_id(self, attempt: Attempt[Delivery]) -> str:
+        """The job's own id can name another message: its successor, or a later job with its key."""
+        return direct_run_id(self._type, attempt.delivery.message_id)

@@ -142,7 +142,7 @@ class CancellationTest(OutcomeTest):
             told.put(job.cancelled.wait(LIMIT))
 
         self.jobs.run(self.name)
-        with self.quiet(), self.jobs.worker(self.name, handle, lease=10 * LIMIT):
+        with self.quiet(), self.jobs.worker(self.name, handle, lease=1.5):
             self.assertTrue(told.get(timeout=2 * LIMIT))
 
     def test_job_that_is_cancelled_as_it_ends_causes_no_error(self) -> None:
@@ -159,7 +159,8 @@ class CancellationTest(OutcomeTest):
         calls, threads = self.client._call.link.calls.open, set(threading.enumerate())
 
         def is_watched() -> bool:
-            return any(call.name == "jobs.get_run" for call in list(calls.values()))
+            # The job's own id would name a later job with its key.
+            return any(call.payload.get("id") == f"{self.name}:message:1" for call in list(calls.values()))
 
         def handle(job: Job) -> None:
             until(is_watched)

@@ -73,13 +73,13 @@ export class JobWaits {
     }
   }
 
-  /** Returns the run when `isWanted` accepts it. Returns nothing if there is no such job, or when the signal aborts. */
-  async until(id: string, isWanted: (run: JobRun) => boolean, signal: AbortSignal): Promise<JobRun | undefined> {
+  /** Returns the run when it has ended. Returns nothing if there is no such job, or when the signal aborts. */
+  async endOf(id: string, signal: AbortSignal): Promise<JobRun | undefined> {
     for (let failures = 0; !signal.aborted;) {
       const [waitMs, sentAt] = [this.#open < LONG_WAITS_MAX ? WAIT_MS_MAX : SHORT_WAIT_MS, performance.now()];
       try {
         const run = await this.#ask('jobs.get_run', { id }, waitMs, { signal });
-        if (isWanted(run)) return run;
+        if (hasEnded(run)) return run;
       } catch (error) {
         // The worker reports an outage itself.
         if (!(error instanceof SynapError)) throw error;
@@ -160,7 +160,7 @@ export class JobWaits {
   }
 }
 
-export function hasEnded({ status }: JobRun): boolean {
+function hasEnded({ status }: JobRun): boolean {
   return /^(completed|dead|cancelled|unknown)$/.test(status);
 }
 

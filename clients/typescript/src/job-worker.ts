@@ -1,8 +1,8 @@
 import type { SynapCore } from './client.js';
 import { SynapError, messageOf } from './errors.js';
-import { camel, orIf } from './fields.js';
+import { orIf } from './fields.js';
 import { directRunId, jobQueueOf } from './job-names.js';
-import { type JobWaits, hasEnded } from './job-waits.js';
+import type { JobWaits } from './job-waits.js';
 import type { JobRun } from './jobs.js';
 import type { Held, Settlement } from './leases.js';
 import { type Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
@@ -80,9 +80,7 @@ export class JobWorker extends QueueWorker {
 
   protected override async refused(held: Held<Delivery>, error: unknown): Promise<void> {
     const isGone = error instanceof SynapError && GONE.test(error.code);
-    const find = (id: string) =>
-      this.synap.command<object>('jobs.get_run', { id }).then(camel<JobRun>, orIf('JOB_NOT_FOUND', undefined));
-    if (isGone && (await this.#isCancelled(held.latest, find).catch(() => false))) this.#cancel(held);
+    if (isGone && (await this.#isCancelled(held).catch(() => false))) this.#cancel(held);
     else this.failed(error);
   }
 
@@ -98,33 +96,26 @@ export class JobWorker extends QueueWorker {
   /** A prefetched job is watched too, so that its handler does not start after the cancellation. */
   async #watch(held: Held<Delivery>): Promise<void> {
     held.watch = new AbortController();
-    const { signal } = held.watch;
-    const isDecided = (run: JobRun) => hasEnded(run) || !isRunOf(held.latest, run);
-    const isCancelled = await this.#isCancelled(held.latest, (id) => this.#waits.until(id, isDecided, signal));
-    if (isCancelled && !signal.aborted) this.#cancel(held);
+    const run = await this.#waits.endOf(this.#runIdOf(held), held.watch.signal);
+    if (run?.status === 'cancelled') this.#cancel(held);
   }
 
   /** A job that is purged, or whose type is deleted, leaves no run. That counts as a cancellation. */
-  async #isCancelled(delivery: Delivery, find: (id: string) => Promise<JobRun | undefined>): Promise<boolean> {
-    for (const id of new Set([this.#runIdOf(delivery), directRunId(this.#type, delivery.id)])) {
-      const run = await find(id);
-      if (run && isRunOf(delivery, run)) return run.status === 'cancelled';
-    }
-    return true;
+  #isCancelled(held: Held<Delivery>): Promise<boolean> {
+    return this.synap
+      .command<Pick<JobRun, 'status'>>('jobs.get_run', { id: this.#runIdOf(held) })
+      .then(({ status }) => status === 'cancelled', orIf('JOB_NOT_FOUND', true));
   }
 
   #cancel(held: Held<Delivery>): void {
-    this.abandon(held, new SynapError('JOB_CANCELLED', `the job ${this.#runIdOf(held.latest)} was cancelled`));
+    const id = held.latest.messageKey ?? this.#runIdOf(held);
+    this.abandon(held, new SynapError('JOB_CANCELLED', `the job ${id} was cancelled`));
   }
 
-  #runIdOf(delivery: Delivery): string {
-    return delivery.headers.job_id ?? directRunId(this.#type, delivery.id);
+  /** The job's own id can name another message: its successor, or a later job with its key. */
+  #runIdOf({ latest }: Held<Delivery>): string {
+    return directRunId(this.#type, latest.id);
   }
-}
-
-/** The id of a job can name another message: its successor, a later job with its key, or the original of a copy. */
-function isRunOf(delivery: Delivery, run: JobRun): boolean {
-  return run.queue === delivery.queue && (run.messageId ?? delivery.id) === delivery.id;
 }
 
 function unstorable(cause: unknown): PermanentFailure {

@@ -174,7 +174,7 @@ describe('cancellation', () => {
         await synap.command('queue.purge', { queue, scope: 'all' });
         await told.opened;
       },
-      { leaseMs: HOUR_MS },
+      { leaseMs: 1_500 },
     );
     await told.opened;
   });
@@ -205,7 +205,7 @@ describe('cancellation', () => {
     await synap.jobs.cancel(id);
     await synap.queues.publish(queue, original.text(), { headers: original.headers });
     const watched = () => expect.poll(() => commands.filter((each) => each === 'jobs.get_run').length);
-    synap.jobs.worker(type, () => watched().toBeGreaterThan(1));
+    synap.jobs.worker(type, () => watched().toBe(1));
     await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ acked: 1 });
   });
 });

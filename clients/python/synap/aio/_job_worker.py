@@ -1,7 +1,7 @@
 """The worker of a job type."""
 
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -9,7 +9,7 @@ from typing import Any
 from .._calls import log
 from .._job_names import direct_run_id, job_queue_of
 from .._options import pause
-from .._values import Duration, Fields, Json, checked, millis
+from .._values import Duration, checked, millis
 from ..errors import PermanentFailure, SynapError
 from ._caller import AsyncCaller
 from ._runtime import AsyncCancellation, AsyncFlag, AsyncHandler
@@ -23,11 +23,6 @@ WAIT_SECONDS_MAX = 60.0
 _LONG_WAITS_MAX = 500
 _SHORT_WAIT_SECONDS = 1.0
 _RESULT_REFUSED = ("BODY_TOO_LARGE", "INVALID_ARGUMENT", "VALUE_TOO_LARGE")
-
-
-def _is_run_of(delivery: Delivery, run: Fields) -> bool:
-    """The id of a job can name another message: its successor, a later job with its key, or the original of a copy."""
-    return bool(run["queue"] == delivery.queue and run.get("message_id", delivery.message_id) == delivery.message_id)
 
 
 class AsyncJobWorker(AsyncQueueWorker):
@@ -108,13 +103,7 @@ class AsyncJobWorker(AsyncQueueWorker):
                 self._link.calls.stop_waits()
 
     async def _watch(self, attempt: Attempt[Delivery], over: AsyncFlag) -> None:
-        is_cancelled = await self._is_removed(attempt.delivery, partial(self._end_of, attempt.delivery, over))
-        if is_cancelled and not over.is_set():
-            self._abandon(attempt)
-
-    async def _end_of(self, delivery: Delivery, over: AsyncFlag, id: str) -> Json:
-        """Returns the run when it has ended or has another message. Returns None without a run, or after `over`."""
-        call, failures = replace(self._call, is_stopped=over.is_set), 0
+        call, id, failures = replace(self._call, is_stopped=over.is_set), self._run_id(attempt), 0
         while not over.is_set():
             # With many open calls, the watches take turns at the long polls of the connection.
             wait = WAIT_SECONDS_MAX if len(self._link.calls.open) < _LONG_WAITS_MAX else _SHORT_WAIT_SECONDS
@@ -125,31 +114,25 @@ class AsyncJobWorker(AsyncQueueWorker):
                 # The worker reports an outage itself.
                 log.debug("the worker of %s cannot watch the job %s: %s", self._name, id, error)
             else:
-                if run is None or run["status"] in ENDED or not _is_run_of(delivery, run):
-                    return run
+                if run and run["status"] == "cancelled":
+                    self._abandon(attempt)
+                if run is None or run["status"] in ENDED:
+                    return
             failures = 0 if time.monotonic() - sent >= wait / 2 else failures + 1
             if failures:
                 await over.wait(pause(failures, BACKOFF))
-        return None
 
     async def _is_cancelled(self, attempt: Attempt[Delivery], code: str) -> bool:
+        """A job that is purged, or whose type is deleted, leaves no run. That counts as a cancellation."""
         if code not in ("LEASE_LOST", "MESSAGE_NOT_FOUND"):
             return False
         try:
-            if await self._is_removed(
-                attempt.delivery, lambda id: self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=id)
-            ):
-                self._abandon(attempt)
+            run = await self._call.unless("JOB_NOT_FOUND", "jobs.get_run", id=self._run_id(attempt))
         except SynapError:
             return False  # The caller reports the refusal.
+        if run is None or run["status"] == "cancelled":
+            self._abandon(attempt)
         return attempt.cancellation.is_set()
-
-    async def _is_removed(self, delivery: Delivery, find: Callable[[str], Coroutine[Any, Any, Json]]) -> bool:
-        """Whether the job is cancelled. One that is purged, or whose type is deleted, leaves no run."""
-        for id in self._run_ids(delivery):
-            if (run := await find(id)) and _is_run_of(delivery, run):
-                return bool(run["status"] == "cancelled")
-        return True
 
     def _abandon(self, attempt: Attempt[Delivery]) -> None:
         """The handler keeps its place until it ends."""
@@ -157,7 +140,6 @@ class AsyncJobWorker(AsyncQueueWorker):
             attempt.is_lost = True
             attempt.cancellation.set()
 
-    def _run_ids(self, delivery: Delivery) -> list[str]:
-        """The ids that the run of a message can have, the likelier first."""
-        direct = direct_run_id(self._type, delivery.message_id)
-        return list(dict.fromkeys([delivery.headers.get("job_id", direct), direct]))
+    def _run_id(self, attempt: Attempt[Delivery]) -> str:
+        """The job's own id can name another message: its successor, or a later job with its key."""
+        return direct_run_id(self._type, attempt.delivery.message_id)
