@@ -1,6 +1,7 @@
 import type { SynapCore } from './client.js';
 import { SynapError, messageOf } from './errors.js';
-import { camel, orIf } from './fields.js';
+import { orIf } from './fields.js';
+import { directRunId, jobQueueOf } from './job-names.js';
 import type { JobWaits } from './job-waits.js';
 import type { JobRun } from './jobs.js';
 import type { Held, Settlement } from './leases.js';
@@ -36,7 +37,7 @@ export class JobWorker extends QueueWorker {
     handler: WorkHandler<Delivery>,
     options: JobWorkerOptions,
   ) {
-    super(synap, `{logs}:jobs:${type}`, handler, options);
+    super(synap, jobQueueOf(type), handler, options);
     this.#type = type;
     this.#waits = waits;
     this.#returnsResult = options.returnsResult ?? false;
@@ -79,7 +80,7 @@ export class JobWorker extends QueueWorker {
 
   protected override async refused(held: Held<Delivery>, error: unknown): Promise<void> {
     const isGone = error instanceof SynapError && GONE.test(error.code);
-    if (isGone && (await this.#isCancelled(held.latest).catch(() => false))) this.#cancel(held);
+    if (isGone && (await this.#isCancelled(held).catch(() => false))) this.#cancel(held);
     else this.failed(error);
   }
 
@@ -95,41 +96,26 @@ export class JobWorker extends QueueWorker {
   /** A prefetched job is watched too, so that its handler does not start after the cancellation. */
   async #watch(held: Held<Delivery>): Promise<void> {
     held.watch = new AbortController();
-    let id = this.#runIdOf(held.latest);
-    const isCancelled = (run: JobRun) => {
-      if (isRunOf(held.latest, run)) return run.status === 'cancelled';
-      id = directRunId(this.#type, held.latest);
-      return false;
-    };
-    if (await this.#waits.until(() => id, isCancelled, held.watch.signal)) this.#cancel(held);
+    const run = await this.#waits.endOf(this.#runIdOf(held), held.watch.signal);
+    if (run?.status === 'cancelled') this.#cancel(held);
   }
 
-  async #isCancelled(delivery: Delivery): Promise<boolean> {
-    for (const id of new Set([this.#runIdOf(delivery), directRunId(this.#type, delivery)])) {
-      const found = await this.synap.command<object>('jobs.get_run', { id }).catch(orIf('JOB_NOT_FOUND', undefined));
-      const run = found && camel<JobRun>(found);
-      if (run && isRunOf(delivery, run)) return run.status === 'cancelled';
-    }
-    return false;
+  /** A job that is purged, or whose type is deleted, leaves no run. That counts as a cancellation. */
+  #isCancelled(held: Held<Delivery>): Promise<boolean> {
+    return this.synap
+      .command<Pick<JobRun, 'status'>>('jobs.get_run', { id: this.#runIdOf(held) })
+      .then(({ status }) => status === 'cancelled', orIf('JOB_NOT_FOUND', true));
   }
 
   #cancel(held: Held<Delivery>): void {
-    this.abandon(held, new SynapError('JOB_CANCELLED', `the job ${this.#runIdOf(held.latest)} was cancelled`));
+    const id = held.latest.messageKey ?? this.#runIdOf(held);
+    this.abandon(held, new SynapError('JOB_CANCELLED', `the job ${id} was cancelled`));
   }
 
-  #runIdOf(delivery: Delivery): string {
-    return delivery.headers.job_id ?? directRunId(this.#type, delivery);
+  /** The job's own id can name another message: its successor, or a later job with its key. */
+  #runIdOf({ latest }: Held<Delivery>): string {
+    return directRunId(this.#type, latest.id);
   }
-}
-
-/** The id of the run of a message that was published directly to the queue. */
-export function directRunId(type: string, delivery: Delivery): string {
-  return `${type}:message:${delivery.id}`;
-}
-
-/** A copy of a job's message has the headers of the original, but a run of its own. */
-function isRunOf(delivery: Delivery, run: JobRun): boolean {
-  return run.queue === delivery.queue && (run.messageId ?? delivery.id) === delivery.id;
 }
 
 function unstorable(cause: unknown): PermanentFailure {
