@@ -9,7 +9,6 @@ import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Learns with long polls whether a job is cancelled while its handler runs. Thread-safe. */
@@ -17,31 +16,25 @@ final class JobCancelWatch {
     /** Quicker handlers cost no call. */
     private static final Duration START_DELAY = Duration.ofMillis(250);
 
-    /** After so many replies that show an end, the history no longer lags: another worker has ended the job. */
-    private static final int ENDED_REPLIES_MAX = 20;
-
     private static final System.Logger LOG = System.getLogger(JobCancelWatch.class.getName());
 
     private final Caller caller;
     private final JobCallQueue calls;
     private final LeasedMessage<?> message;
-    private final String directRunId;
+    /** Names the message. The job's own id can name a successor, a new job with its key, or the original of a copy. */
+    private final String id;
+
     private final Runnable onCancelled;
     private final Backoff backoff = JobCommands.newBackoff();
-    private final AtomicInteger endedReplies = new AtomicInteger();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Value> currentCall;
     private volatile long earlyUntilNanos;
-
-    /** The id of the message's run. Its header names another run if the message is a copy of a job's message. */
-    private volatile String id;
 
     JobCancelWatch(Caller caller, JobCallQueue calls, String type, LeasedMessage<?> message, Runnable onCancelled) {
         this.caller = caller;
         this.calls = calls;
         this.message = message;
-        this.directRunId = JobCommands.directRunId(type, message.delivery());
-        this.id = message.delivery().headers().getOrDefault("job_id", directRunId);
+        this.id = JobCommands.directRunId(type, message.delivery());
         this.onCancelled = onCancelled;
     }
 
@@ -60,16 +53,10 @@ final class JobCancelWatch {
     /** Asks the server at once, without a wait. */
     CompletionStage<Void> check() {
         return caller.call(JobCommands.GET_RUN, JobCommands.id(id)).thenAccept(reply -> {
-            if (isRunOfMessage(reply) && statusOf(reply) == JobStatus.CANCELLED) {
+            if (statusOf(reply) == JobStatus.CANCELLED) {
                 onCancelled.run();
             }
         });
-    }
-
-    private boolean isRunOfMessage(Value run) {
-        String messageId = Long.toString(message.delivery().messageId());
-        return run.get("queue").text().equals(message.delivery().queue())
-                && run.get("message_id").textIfAny().orElse(messageId).equals(messageId);
     }
 
     private static JobStatus statusOf(Value reply) {
@@ -99,16 +86,11 @@ final class JobCancelWatch {
 
     private void onReply(Value reply) {
         JobStatus status = statusOf(reply);
-        if (!isRunOfMessage(reply)) {
-            id = directRunId;
-            sendAfter(backoff.next());
-        } else if (status == JobStatus.CANCELLED) {
+        if (status == JobStatus.CANCELLED) {
             onCancelled.run();
         } else if (status.hasEnded()) {
-            // The history can lag behind a redrive, so the job may still be cancelled.
-            if (endedReplies.incrementAndGet() < ENDED_REPLIES_MAX) {
-                sendAfter(backoff.next());
-            }
+            // The handler's transaction or another worker has ended it, so it can no longer be cancelled.
+            stop();
         } else if (earlyUntilNanos - System.nanoTime() <= 0) {
             backoff.reset();
             sendAfter(Duration.ZERO);
@@ -118,9 +100,12 @@ final class JobCancelWatch {
     }
 
     private void onFailure(Throwable failure) {
-        // The history does not list a message that was published directly to the queue until the server has seen it.
-        boolean isUnlisted = failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND);
-        if (isUnlisted || JobCommands.isTransient(failure)) {
+        if (failure instanceof SynapClientException error && error.is(ErrorCode.JOB_NOT_FOUND)) {
+            // A job leaves no run if it is purged or replaced, or if its type is deleted.
+            if (!stopped.isDone() && message.isHeld()) {
+                onCancelled.run();
+            }
+        } else if (JobCommands.isTransient(failure)) {
             sendAfter(backoff.next());
         } else if (!stopped.isDone()) {
             LOG.log(System.Logger.Level.DEBUG, "a cancellation of job " + id + " will not reach its handler", failure);

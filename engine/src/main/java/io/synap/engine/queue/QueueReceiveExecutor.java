@@ -17,8 +17,8 @@ final class QueueReceiveExecutor {
     private long timerBudget;
 
     /**
-     * Executes a RECEIVE. Messages are ordered by priority, then by id. To prevent starvation, every Nth delivery takes
-     * the oldest message of the lowest priority; N is a queue setting.
+     * Executes a RECEIVE. Messages are ordered by priority, then by the turn of their fairness key, then by id. To
+     * prevent starvation, every Nth delivery takes the next message of the lowest priority; N is a queue setting.
      *
      * @param queueCount the number of queues in the shard
      */
@@ -40,7 +40,7 @@ final class QueueReceiveExecutor {
         timerBudget = TIMERS_MAX - QueueTimerProcessor.advanceMessages(queue, TIMERS_MAX, now);
         int delivered = 0;
         int allowed = (int) Math.min(countMax, queue.deliveryAllowance(now, noAck));
-        if (!queue.isPaused() && queue.backlog.ready().size() > 0 && allowed > 0) {
+        if (!queue.isPaused() && !queue.backlog.ready().isEmpty() && allowed > 0) {
             if (noAck) {
                 delivered = deliverWithoutAck(queue, allowed, now, sink);
             } else {
@@ -71,7 +71,7 @@ final class QueueReceiveExecutor {
             if (message == 0) {
                 break;
             }
-            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.idEpoch());
+            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.idEpoch(), now);
             queue.consumers.incrementInFlight(consumer);
             sink.value(message);
             delivered++;
@@ -89,9 +89,9 @@ final class QueueReceiveExecutor {
                 break;
             }
             queue.backlog.remove(message, now);
-            QueueMessageBlock.countDelivery(message, queue.idEpoch());
+            queue.backlog.countDelivery(message, queue.idEpoch(), now);
             sink.value(message);
-            queue.freeRemovedMessage(message);
+            QueueMessageTerminator.complete(queue, message, now);
             delivered++;
         }
         queue.countDeliveries(delivered, now);
@@ -99,15 +99,20 @@ final class QueueReceiveExecutor {
         return delivered;
     }
 
-    /** The next message to deliver; 0 if there is none. */
+    /** Selects the next message to deliver, which uses the turn of its fairness key; 0 if there is none. */
     private long next(Queue queue, long now) {
         ReadyMessages ready = queue.backlog.ready();
         long fairnessInterval = queue.setting(QueueSetting.FAIRNESS_EVERY);
         boolean lowest = fairnessInterval > 0 && (queue.deliveryCounter + 1) % fairnessInterval == 0;
+        long fairnessLimit = queue.setting(QueueSetting.FAIRNESS_IN_FLIGHT_MAX);
         while (true) {
-            long message = lowest ? ready.lowest() : ready.highest();
-            if (message == 0 || QueueMessageBlock.ttlDeadline(message) > now) {
-                queue.deliveryCounter += message == 0 ? 0 : 1;
+            long message = ready.next(lowest, fairnessLimit);
+            if (message == 0) {
+                return 0;
+            }
+            if (QueueMessageBlock.ttlDeadline(message) > now) {
+                queue.deliveryCounter++;
+                ready.endTurn(message);
                 return message;
             }
             if (timerBudget == 0) {

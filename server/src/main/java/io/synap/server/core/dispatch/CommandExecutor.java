@@ -51,6 +51,7 @@ public final class CommandExecutor {
     private final DataNode node;
     private final AccessControl accessControl;
     private final EventExecutor timers;
+    private final Executor loop;
     private final ShardAccessor access;
     private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
@@ -77,6 +78,7 @@ public final class CommandExecutor {
         this.node = node;
         this.accessControl = accessControl;
         this.timers = timers;
+        this.loop = loop;
         access = node.newAccessor();
         access.bindToEventLoop(loop);
         commitBarrier = new CommitBarrier(node, loop);
@@ -112,7 +114,7 @@ public final class CommandExecutor {
             return;
         }
         if (!call.hasCheckedArguments()) {
-            var _ = call.payload().allowOnly(command.payloadSchema());
+            var _ = call.payload().allowOnly(command.payloadSchema(call.identity()));
         }
         command.handler().handle(call);
     }
@@ -160,14 +162,15 @@ public final class CommandExecutor {
 
     /**
      * Returns the result of the work for which the current handler was {@linkplain #prepareSuspension suspended}; null on the
-     * handler's first run.
+     * handler's first run, and if the result has another type, as that of another step of a transaction has.
      *
      * @throws SynapException if the work failed with a SynapException
      */
     public <T> @Nullable T suspendedWorkResult(Class<T> type) {
         CompletableFuture<?> work = currentReply().suspendedWork;
         try {
-            return work == null ? null : type.cast(work.join());
+            Object result = work == null ? null : work.join();
+            return type.isInstance(result) ? type.cast(result) : null;
         } catch (CompletionException e) {
             throw e.getCause() instanceof SynapException cause ? cause : e;
         }
@@ -286,6 +289,11 @@ public final class CommandExecutor {
 
     public EventExecutor timers() {
         return timers;
+    }
+
+    /** Runs tasks of other threads on the event loop. */
+    public Executor loop() {
+        return loop;
     }
 
     public ClusterScheduler scheduler() {

@@ -16,12 +16,20 @@ import static io.synap.server.core.command.DeliveryFields.CONSUMER;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
+import static io.synap.server.data.queue.QueueSettingFields.ACK_DEADLINE_SECS;
+import static io.synap.server.data.queue.QueueSettingFields.LEASE_MS;
+import static io.synap.server.data.queue.QueueSettingFields.MAX_DELIVERIES;
+import static io.synap.server.data.queue.QueueSettingFields.MAX_RETRIES;
+import static io.synap.server.data.queue.QueueSettingFields.PAUSED;
+import static io.synap.server.data.queue.QueueSettingFields.SETTINGS;
 
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
+import java.util.stream.Stream;
 
 /**
  * The request and response fields of the queue commands. A {@code superseded} field still works, but the canonical API
@@ -41,32 +49,33 @@ final class QueueFields {
             .oneOf("auto", "json");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
     static final Field HEADERS = map("headers", STRING, "String headers that the server stores with the message.");
-    static final Field MAX_RETRIES =
-            integer("max_retries", "One less than max_deliveries.").superseded();
     static final Field PRIORITY = integer("priority", "Messages with a higher priority are delivered first.")
             .range(0, 9);
     static final Field DELAY_MS =
             integer("delay_ms", "The delay before the message can be received.").range(0, QueueSetting.MILLIS_MAX);
     static final Field TTL_MS = integer("ttl_ms", "The time after which the message becomes a dead letter.")
             .range(1, QueueSetting.MILLIS_MAX);
-    static final Field MAX_DELIVERIES = setting(
-            QueueSetting.MAX_DELIVERIES,
-            "max_deliveries",
-            "The number of failed deliveries after which a message becomes a dead letter.");
     static final Field DEDUP_ID = string("dedup_id", "A second message with this id is not published.")
             .range(1, 256);
     static final Field ORDERING_KEY = string(
                     "ordering_key", "Of the messages with the same key, only the oldest can be received.")
             .range(1, 256);
+    static final Field MESSAGE_KEY = string(
+                    "message_key", "Identifies the message. While the queue has it, a second one is not published.")
+            .range(1, QueueMessageExtension.KEY_BYTES_MAX);
+    static final Field REPLACE =
+            flag("replace", "Replace the waiting message with this message_key, and restart the delay.");
+    static final Field DELAY_MS_MAX = integer(
+                    "delay_ms_max", "With replace, the longest total delay since the first of the replaced messages.")
+            .range(1, QueueSetting.MILLIS_MAX);
+    static final Field FAIRNESS_KEY = string(
+                    "fairness_key", "The group of the message, such as a tenant. Within a priority, groups take turns.")
+            .range(1, QueueMessageExtension.KEY_BYTES_MAX);
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
     static final Field RECEIVE_COUNT_MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
             .atLeast(1);
     static final Field RESPONSE_PAYLOAD_FORMAT =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64", "json");
-    static final Field LEASE_MS = setting(
-            QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
-    static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, instead of lease_ms.")
-            .superseded();
     static final Field KEEP_LONGER = flag("keep_longer", "Never shorten the current lease. Requires a single receipt.");
     static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
     static final Field ID = string(
@@ -74,48 +83,6 @@ final class QueueFields {
     static final Field DELAY_SECS =
             integer("delay_secs", "The delay in seconds, instead of delay_ms.").superseded();
     static final Field REQUEUE = flag("requeue", "If false, the message is dead-lettered instead of requeued.");
-    static final Field MAX_DEPTH =
-            setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
-    static final Field MAX_BYTES =
-            setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
-    static final Field OVERFLOW = string(
-                    "overflow", "Whether a full queue refuses new messages, or dead-letters the oldest.")
-            .oneOf("reject", "drop_oldest");
-    static final Field DEFAULT_PRIORITY =
-            setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
-    static final Field PREFETCH = setting(
-            QueueSetting.PREFETCH,
-            "prefetch",
-            "The maximum number of unacknowledged messages of a consumer; 0 for no limit.");
-    static final Field MESSAGE_TTL_MS =
-            setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The TTL of messages; 0 for no limit.");
-    static final Field DEDUP_WINDOW_MS =
-            setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "The deduplication window of a dedup_id.");
-    static final Field BACKOFF_MIN_MS =
-            setting(QueueSetting.BACKOFF_MIN_MILLIS, "backoff_min_ms", "The first backoff; 0 for none.");
-    static final Field BACKOFF_MAX_MS =
-            setting(QueueSetting.BACKOFF_MAX_MILLIS, "backoff_max_ms", "The longest backoff.");
-    static final Field FAIRNESS_EVERY = setting(
-            QueueSetting.FAIRNESS_EVERY,
-            "fairness_every",
-            "Every Nth delivery takes a message of the lowest priority; 0 for never.");
-    static final Field DEAD_LETTER_RETENTION_MS = setting(
-            QueueSetting.DEAD_LETTER_RETENTION_MILLIS,
-            "dead_letter_retention_ms",
-            "How long a dead letter is kept; 0 for no limit.");
-    static final Field IN_FLIGHT_MAX = setting(
-            QueueSetting.IN_FLIGHT_MAX,
-            "in_flight_max",
-            "The maximum number of unacknowledged messages of all consumers together; 0 for no limit.");
-    static final Field RATE_MAX = setting(
-            QueueSetting.RATE_MAX,
-            "rate_max",
-            "The maximum number of deliveries to all consumers in any window of rate_period_ms; 0 for no limit.");
-    static final Field RATE_PERIOD_MS =
-            setting(QueueSetting.RATE_PERIOD_MILLIS, "rate_period_ms", "The period of rate_max; 1000 by default.");
-    static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
-    static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
-    static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
     static final Field NX = flag("nx", "Fail if the queue exists.");
     static final Field NAME = QUEUE.named("name");
     static final Field PREVIEW = flag("preview", "Add the start of each payload.");
@@ -128,7 +95,7 @@ final class QueueFields {
             STRING,
             "The ids of dead letters, instead of ids. A message in another state stays, and is reported as not found.");
     static final Field STATE = string(
-                    "state", "The message state; waiting means blocked by an older message with the same ordering key.")
+                    "state", "The message state; waiting means blocked by an older message with the same key.")
             .oneOf("ready", "delayed", "waiting", "leased", "dead");
     static final Field STATE_FILTER = STATE.about("List only the messages in this state; by default all but the dead.");
     static final Field RELEASE = DeliveryFields.RELEASE.about(
@@ -150,6 +117,11 @@ final class QueueFields {
     private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The time at which the message expires.");
     private static final Field HEADERS_BASE64 =
             array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
+    private static final Field TRUSTED = flag("trusted", "Present if the server itself has published the message.");
+    private static final Field WAITING_REASON = string("waiting_reason", "Why the message has not been delivered yet.")
+            .oneOf(Stream.of(QueueWaitingReason.values())
+                    .map(QueueWaitingReason::text)
+                    .toArray(String[]::new));
     static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");
     private static final Field CONSUMERS =
             integer("consumers", "The number of consumers that have messages in flight.");
@@ -180,7 +152,11 @@ final class QueueFields {
                     TTL_MS,
                     MAX_DELIVERIES,
                     DEDUP_ID,
-                    ORDERING_KEY));
+                    ORDERING_KEY,
+                    MESSAGE_KEY,
+                    REPLACE,
+                    DELAY_MS_MAX,
+                    FAIRNESS_KEY));
     static final Field MESSAGES = array(
             "messages",
             NEW_MESSAGE,
@@ -188,29 +164,6 @@ final class QueueFields {
     static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
     static final FieldSchema RECEIPT_ARGUMENTS = optional(
             RECEIPT, MESSAGE_ID, RECEIPTS, IDS.about("The same as receipts.").superseded());
-    static final FieldSchema QUEUE_SETTINGS = type(
-            "QueueSettings",
-            MAX_DEPTH,
-            MAX_BYTES,
-            OVERFLOW,
-            LEASE_MS,
-            MAX_DELIVERIES,
-            DEFAULT_PRIORITY,
-            PREFETCH,
-            MESSAGE_TTL_MS,
-            DEDUP_WINDOW_MS,
-            BACKOFF_MIN_MS,
-            BACKOFF_MAX_MS,
-            FAIRNESS_EVERY,
-            DeliveryFields.DEAD_LETTERS_MAX,
-            DEAD_LETTER_RETENTION_MS,
-            PAUSED,
-            IN_FLIGHT_MAX,
-            RATE_MAX,
-            RATE_PERIOD_MS);
-    static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
-    static final FieldSchema ALL_SETTINGS = optional(QUEUE_SETTINGS, COMPATIBLE_SETTINGS);
-    static final Field CONFIG = field("config", ALL_SETTINGS, "The settings, in an object of their own.");
     static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
             optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, SUBSCRIPTION_BATCH_SIZE),
             LEASE,
@@ -222,7 +175,8 @@ final class QueueFields {
             MESSAGE_ID,
             flag(
                     "duplicate",
-                    "Whether the dedup_id was already used. If so, message_id identifies the original message."));
+                    "Whether the dedup_id or message_key was known. If so, message_id identifies the original."),
+            optional(flag("replaced", "Present if the message has replaced a waiting one.")));
     static final Field PUBLISHED_MESSAGES = array("messages", PUBLISHED_MESSAGE, "One item for each message.");
     static final FieldSchema RECEIVED_MESSAGE = type(
             "ReceivedMessage",
@@ -237,7 +191,7 @@ final class QueueFields {
             MAX_RETRIES,
             PUBLISHED_MS,
             LEASE_DEADLINE_MS,
-            optional(EXPIRES_AT_MS, DEDUP_ID, ORDERING_KEY),
+            optional(EXPIRES_AT_MS, DEDUP_ID, ORDERING_KEY, MESSAGE_KEY, FAIRNESS_KEY, TRUSTED),
             HEADERS,
             optional(HEADERS_BASE64));
     private static final FieldSchema MESSAGE_HISTORY = type(
@@ -250,6 +204,7 @@ final class QueueFields {
             MESSAGE_ID,
             optional(
                     STATE,
+                    WAITING_REASON,
                     DeliveryFields.DEATH_REASON,
                     CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
@@ -263,13 +218,15 @@ final class QueueFields {
                     integer("due_ms", "The time at which the delay of a delayed or waiting message ends."),
                     EXPIRES_AT_MS,
                     ORDERING_KEY,
+                    MESSAGE_KEY,
+                    FAIRNESS_KEY,
+                    TRUSTED,
                     integer("deaths", "The number of times the message was dead-lettered."),
                     integer("first_died_ms", "When the message was first dead-lettered."),
                     integer("last_died_ms", "When the message was last dead-lettered."),
                     PAYLOAD_BASE64,
                     CommonCommandFields.ENCODING,
                     HEADERS_BASE64));
-    static final Field SETTINGS = field("settings", QUEUE_SETTINGS, "The settings of the queue.");
     static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CommonCommandFields.CREATED, SETTINGS);
     private static final FieldSchema LISTED_MESSAGE = type(
             "ListedMessage",
@@ -291,9 +248,10 @@ final class QueueFields {
             CONSUMERS,
             READY,
             DeliveryFields.DELAYED,
-            integer("waiting", "The number of messages blocked by an older message with the same ordering key."),
+            integer("waiting", "The number of messages blocked by an older message with the same key."),
             IN_FLIGHT,
             DeliveryFields.DEAD_LETTERS,
+            optional(integer("outcomes", "The number of ended jobs that the queue of a job type keeps.")),
             integer("bytes", "The size of the messages."),
             OLDEST_READY_AGE_MS,
             array("ready_by_priority", INTEGER, "The number of ready messages for each priority from 0 to 9."),
@@ -330,10 +288,6 @@ final class QueueFields {
             optional(DeliveryFields.INTERNAL, JOB_TYPE));
 
     private QueueFields() {}
-
-    private static Field setting(QueueSetting setting, String name, String description) {
-        return integer(name, description).range(setting.min(), setting.max());
-    }
 
     private static Field counter(String name) {
         return integer(name, "The cumulative count since the queue was created.");

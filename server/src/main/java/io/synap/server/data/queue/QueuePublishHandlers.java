@@ -78,8 +78,11 @@ final class QueuePublishHandlers {
                 .name("message_id")
                 .text(Long.toString(QueueService.messageId(outcome, item)))
                 .name("duplicate")
-                .flag(QueueService.isDuplicate(outcome, item))
-                .endObject();
+                .flag(QueueService.isDuplicate(outcome, item));
+        if (QueueService.isReplacement(outcome, item)) {
+            out.name("replaced").flag(true);
+        }
+        out.endObject();
     }
 
     /**
@@ -101,13 +104,13 @@ final class QueuePublishHandlers {
             }
         }
         // The hivellm/synap-compatible API counts retries instead of deliveries.
-        if (message.has(QueueFields.MAX_RETRIES)) {
+        if (message.has(QueueSettingFields.MAX_RETRIES)) {
             if (message.has(QueueMessageField.MAX_DELIVERIES.jsonName())) {
                 throw JsonObjectReader.invalid("'max_deliveries' and 'max_retries' exclude each other");
             }
             options.set(
                     QueueMessageField.MAX_DELIVERIES,
-                    QueueSettingsJsonParser.retriesToDeliveries(message.integer(QueueFields.MAX_RETRIES)));
+                    QueueSettingsJsonParser.retriesToDeliveries(message.integer(QueueSettingFields.MAX_RETRIES)));
         }
         addHeaders(message);
         adapter.queueService().add(payload, options);
@@ -118,6 +121,8 @@ final class QueuePublishHandlers {
             NativeByteString text = texts.computeIfAbsent(field, key -> new NativeByteString());
             message.text(field.jsonName(), text);
             options.set(field, text);
+        } else if (field.isFlag()) {
+            options.set(field, message.flag(field.jsonName()) ? 1 : 0);
         } else {
             options.set(field, message.integer(field.jsonName()));
         }
