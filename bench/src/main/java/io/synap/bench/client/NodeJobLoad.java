@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * Runs {@code bench/jobs/load.js}, which starts, executes and awaits jobs: on Synap with its TypeScript client, and on
+ * Runs the scripts of {@code bench/jobs}, which start, execute and await jobs: on Synap with its TypeScript client, and on
  * any other server with BullMQ. Immutable.
  */
 public final class NodeJobLoad {
@@ -23,6 +23,9 @@ public final class NodeJobLoad {
 
     /** @param cost has the CPU time of the Node.js process as that of the generator */
     public record Result(OperationCost cost, double p50Millis, double p99Millis) {}
+
+    /** The latencies in milliseconds of a job from its start to its result, and of a lookup by id. */
+    public record BacklogLatencies(double runP50, double runP99, double findP50, double findP99) {}
 
     private final ChildProcessRegistry children;
     private final Path folder;
@@ -59,24 +62,17 @@ public final class NodeJobLoad {
         return run(server, concurrency, Duration.ZERO, TIMEOUT, jobs);
     }
 
+    /** Stores this many delayed jobs, and then measures single calls. */
+    public BacklogLatencies runWithBacklog(BenchServer server, long jobs) throws IOException, InterruptedException {
+        return new ObjectMapper().readValue(awaitResult(startScript("backlog.js", server, jobs)), BacklogLatencies.class);
+    }
+
     private Result run(BenchServer server, int concurrency, Duration warmUp, Duration duration, long jobsMax)
             throws IOException, InterruptedException {
-        boolean isSynap = server.name().equals(SynapLauncher.NAME);
-        ChildProcess node = start(
-                "node",
-                "load.js",
-                isSynap ? "synap" : "bullmq",
-                isSynap ? server.httpPort() : server.port(),
-                concurrency,
-                warmUp.toMillis(),
-                duration.toMillis(),
-                jobsMax);
+        ChildProcess node = startScript("load.js", server, concurrency, warmUp.toMillis(), duration.toMillis(), jobsMax);
         node.awaitReadyLine(TIMEOUT);
         long serverMicrosBefore = server.cpuMicros();
-        String line = node.awaitSuccess("load.js", TIMEOUT).stream()
-                .filter(each -> each.startsWith("{"))
-                .findFirst()
-                .orElseThrow(() -> new MeasurementException("load.js has printed no result"));
+        String line = awaitResult(node);
         double serverMicros = (double) (server.cpuMicros() - serverMicrosBefore);
         JsonNode result = new ObjectMapper().readTree(line);
         double jobs = result.path("jobs").asDouble();
@@ -87,6 +83,20 @@ public final class NodeJobLoad {
                         result.path("cpuMicros").asDouble() / jobs),
                 result.path("p50").asDouble(),
                 result.path("p99").asDouble());
+    }
+
+    private static String awaitResult(ChildProcess node) throws IOException, InterruptedException {
+        return node.awaitSuccess("the job load", TIMEOUT).stream()
+                .filter(each -> each.startsWith("{"))
+                .findFirst()
+                .orElseThrow(() -> new MeasurementException("the job load has printed no result"));
+    }
+
+    private ChildProcess startScript(String script, BenchServer server, Object... arguments) throws IOException {
+        Stream<Object> command = server.name().equals(SynapLauncher.NAME)
+                ? Stream.of("node", script, "synap", server.httpPort())
+                : Stream.of("node", script, "bullmq", server.port());
+        return start(Stream.concat(command, Stream.of(arguments)).toArray());
     }
 
     private ChildProcess start(Object... command) throws IOException {

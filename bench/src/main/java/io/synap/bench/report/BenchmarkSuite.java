@@ -109,7 +109,9 @@ public enum BenchmarkSuite {
           and is used with `runAndWait` of the TypeScript client over the package `ws`, without compression. BullMQ 6.9 runs
           on Valkey with `appendfsync always`, and is used with `add` and `waitUntilFinished`. Both keep the last 1,000 jobs. The row fails if
           a result is wrong.
-        - **jobs-memory**: the same load on Synap alone. *Data* is `used_memory`, and the heap is measured after a full garbage
+        - **jobs-backlog**: the same clients and servers. One type holds a million jobs with payloads of 100 bytes, which are due in
+          30 days. The memory is the growth of `used_memory`. Then 2,000 new jobs are awaited, and 2,000 delayed ones are looked up, one at a time.
+        - **jobs-memory**: the load of *jobs-awaited* on Synap alone. *Data* is `used_memory`, and the heap is measured after a full garbage
           collection. The row fails if a room is added, or if either grows by 1.5 MiB.
         - **depth**: one server has a queue with 5,000 messages and one with the number shown. Messages are published to
           and received from each in turns, so the depth stays the same. Restarts are from a snapshot of nine tenths and

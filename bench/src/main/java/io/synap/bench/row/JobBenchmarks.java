@@ -25,6 +25,7 @@ public final class JobBenchmarks {
     private static final Duration CLIENT_WARM_UP = Duration.ofSeconds(2);
     private static final Duration SINGLE_DURATION = Duration.ofSeconds(1);
     private static final long JOBS = 200_000;
+    private static final long DELAYED_JOBS = 1_000_000;
 
     /** The memory may grow by this much after the history has filled. Ten bytes for each job would exceed it. */
     private static final double GROWTH_MIB_MAX = 1.5;
@@ -80,6 +81,32 @@ public final class JobBenchmarks {
                 result.cost().generatorMicros());
     }
 
+    /** Compares the memory of a delayed job, and the latencies beside many of them. */
+    public static void backlog(BenchmarkEnvironment env, List<BenchmarkTarget<String>> targets)
+            throws IOException, InterruptedException {
+        NodeJobLoad load = install(env);
+        env.startTargets(targets, BenchPersistenceMode.ALWAYS);
+        long jobs = env.settings().count(DELAYED_JOBS);
+        for (BenchmarkTarget<String> target : targets) {
+            BenchServer server = env.server(target);
+            long bytesBefore = usedMemory(server);
+            NodeJobLoad.BacklogLatencies latencies = load.runWithBacklog(server, jobs);
+            double bytes = (double) (usedMemory(server) - bytesBefore) / jobs;
+            String name = target.name();
+            env.versusPeers("queue.jobs-backlog.bytes", "memory of a delayed job", "bytes").add(name, bytes);
+            env.versusPeers("queue.jobs-backlog.run.p50", "new job to its result, median", "ms").add(name, latencies.runP50());
+            env.versusPeers("queue.jobs-backlog.run.p99", "new job to its result, p99", "ms").unguarded().add(name, latencies.runP99());
+            env.versusPeers("queue.jobs-backlog.find.p50", "lookup by id, median", "ms").add(name, latencies.findP50());
+            env.versusPeers("queue.jobs-backlog.find.p99", "lookup by id, p99", "ms").unguarded().add(name, latencies.findP99());
+            env.printProgress("%-18s %.0f bytes for each job, %s", name, bytes, latencies);
+        }
+        env.note("%,d delayed jobs", jobs);
+    }
+
+    private static long usedMemory(BenchServer server) throws IOException {
+        return Long.parseLong(Objects.requireNonNull(server.info("memory").get("used_memory")));
+    }
+
     /** Fails if the rooms or the memory grow with the number of jobs. */
     public static void memory(BenchmarkEnvironment env) throws IOException, InterruptedException {
         NodeJobLoad load = install(env);
@@ -103,7 +130,7 @@ public final class JobBenchmarks {
                         .get("/api/v1/streams")
                         .required("data")
                         .size(),
-                Long.parseLong(Objects.requireNonNull(server.info("memory").get("used_memory"))) / MIB,
+                usedMemory(server) / MIB,
                 LiveHeapHistogram.of(env.children(), server.pid()).bytes() / MIB);
         String prefix = "queue.jobs-memory." + id;
         String title = String.format(Locale.ROOT, " after %,d jobs", jobs);

@@ -408,6 +408,7 @@ public final class BenchSuiteRegistry {
         List<BenchmarkTarget<String>> jobTargets = plan.targets("TypeScript");
         plan.peer("valkey").ifPresent(targetAdder(jobTargets, "BullMQ", "BullMQ"));
         plan.add("jobs-awaited", env -> JobBenchmarks.awaited(env, jobTargets))
+                .add("jobs-backlog", env -> JobBenchmarks.backlog(env, jobTargets))
                 .add("jobs-memory", JobBenchmarks::memory);
     }
 
