@@ -24,6 +24,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lifts the limit of 100,000 dead letters that version 1.2 stored as its default in each queue and shared group. It
- * runs whenever the node becomes a primary, and logs ordinary configure operations, which members of 1.2 understand.
+ * runs whenever the node becomes a primary or receives a shard, and logs ordinary configure operations, which members of 1.2 understand.
  * A stored setting changes only once its dead letters accumulate, so a run lasts while any queue or group has that limit.
  * Thread-safe.
  *
@@ -54,7 +55,10 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     private final long deadLettersMin;
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /** One waiting run covers all role changes before its start. */
+    /** The shards that a run has yet to take up; bit i is shard i. */
+    private final AtomicLong requestedShards = new AtomicLong(ShardTransaction.ALL_SHARDS);
+
+    /** One waiting run covers all requests before its start. */
     private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             0,
             1,
@@ -79,9 +83,15 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
         this.deadLettersMin = deadLettersMin;
     }
 
-    /** Runs now if the node is a primary, and whenever it becomes one. */
+    /** Runs now if the node is a primary, and after each change of its role or of a shard's placement. */
     public void start() {
-        node.onRoleChange(this::schedule);
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            long shard = 1L << index;
+            node.onRoleOrPlacementChange(index, () -> {
+                var _ = requestedShards.updateAndGet(shards -> shards | shard);
+                schedule();
+            });
+        }
         schedule();
     }
 
@@ -108,9 +118,9 @@ public final class DeadLetterLimitUpgrade implements AutoCloseable {
     /** Makes one run on the caller's thread. It must not overlap another run. */
     public void liftOnce() {
         try {
-            long shards = ShardTransaction.ALL_SHARDS;
+            long shards = 0;
             while (node.role() == ReplicationRole.PRIMARY && node.records().get(RECORD) == null) {
-                shards = liftShards(shards);
+                shards = liftShards(shards | requestedShards.getAndSet(0));
                 if (shards == 0 || closed.await(SCAN_INTERVAL_SECONDS, TimeUnit.SECONDS)) {
                     return;
                 }
