@@ -35,7 +35,7 @@ export interface JobSteps extends Pick<Jobs, 'run' | 'cancel'> {
   complete(job: Pick<Job, 'type' | 'receipt'>, result?: unknown): Promise<JobRun>;
 }
 
-/** What `build` returns: nothing, or an array of the results that the caller wants. */
+/** The result of `build`: nothing, or an array of the results that the caller wants. */
 export type TransactionResults = readonly unknown[] | [] | undefined | void;
 
 /** The results, with each promise replaced by its value. */

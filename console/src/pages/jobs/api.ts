@@ -56,7 +56,7 @@ export interface Run {
   payload?: unknown;
 }
 
-/** What a copy of a job inherits. */
+/** The fields that a copy of a job inherits. */
 export type OriginalJob = Pick<Run, 'payload' | 'correlation_id' | 'priority' | 'ordering_key' | 'fairness_key'>;
 
 export const choices = (values: string[]) => Object.fromEntries(values.map((each) => [each, each]));

@@ -104,7 +104,7 @@ const WAITING_REASONS: Record<WaitingReason, string> = {
   backlog: 'its turn',
 };
 
-/** What a message or a job waits for; empty if it does not wait. */
+/** The reason why a message or a job waits; empty if it does not wait. */
 export const waitsFor = ({ waiting_reason }: { waiting_reason?: WaitingReason }) =>
   waiting_reason ? WAITING_REASONS[waiting_reason] : '';
 

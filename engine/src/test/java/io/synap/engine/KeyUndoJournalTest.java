@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the undo journal of keys costs, and what readers and housekeeping see of a rollback. */
+/** The cost of the undo journal of keys, and the effects of a rollback on readers and background tasks. */
 final class KeyUndoJournalTest {
     private static final String KEY = "{t}key";
     private static final Bytes NAME = Bytes.utf8(KEY);

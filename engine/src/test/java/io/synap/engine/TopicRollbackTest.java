@@ -66,7 +66,7 @@ final class TopicRollbackTest {
         });
     }
 
-    /** What other threads read, which the digest does not cover. */
+    /** The state that other threads read, which the digest does not cover. */
     private static List<Long> counts(ShardTopicStore topics) {
         List<Long> counts =
                 new ArrayList<>(List.of(topics.topicCount(), topics.groupCount(), topics.consumedRoomShardMask()));

@@ -11,7 +11,7 @@ import java.util.Locale;
  * schedule. Immutable: each method returns a changed copy.
  */
 public final class ScheduleSettings {
-    /** What a tick does while the schedule's previous job has not ended. */
+    /** The behaviour of a tick while the schedule's previous job has not ended. */
     public enum Overlap {
         ALLOW,
         SKIP

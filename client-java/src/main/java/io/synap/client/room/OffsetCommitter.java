@@ -7,6 +7,7 @@ import io.synap.client.transport.Caller;
 import io.synap.client.transport.TransactionParticipant.Step;
 import io.synap.client.wire.Arguments;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.wire.TransactionSteps;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -213,7 +214,7 @@ final class OffsetCommitter {
                 .integer("offset", nextOffset);
         OptionalLong expected = known == null ? OptionalLong.empty() : OptionalLong.of(known);
         return send.apply(List.of(
-                        new Step(Step.REQUIRE, place.integerOrNull("committed_offset", expected)),
+                        new Step(TransactionSteps.REQUIRE, place.integerOrNull("committed_offset", expected)),
                         new Step("group.commit", commit)))
                 .whenComplete((done, failure) -> onTransactionEnded(partition, epoch, nextOffset, failure));
     }

@@ -29,6 +29,7 @@ import io.synap.client.transport.TransactionParticipant.Step;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.wire.TransactionSteps;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -176,7 +177,7 @@ public final class Transaction {
 
     /** Aborts the transaction unless the condition holds after the earlier steps. */
     public void require(Condition condition) {
-        recorder.add(Step.REQUIRE, condition.arguments());
+        recorder.add(TransactionSteps.REQUIRE, condition.arguments());
     }
 
     /** The key must have this version before the first step; 0 means absent. */
@@ -250,8 +251,8 @@ public final class Transaction {
         List<Step> steps = new ArrayList<>(firstSteps);
         steps.addAll(lastSteps);
         // A server without rollback knows no condition, so it refuses a transaction that has one.
-        if (steps.stream().noneMatch(step -> step.command().equals(Step.REQUIRE))) {
-            steps.add(new Step(Step.REQUIRE, Arguments.none()));
+        if (steps.stream().noneMatch(step -> step.command().equals(TransactionSteps.REQUIRE))) {
+            steps.add(new Step(TransactionSteps.REQUIRE, Arguments.none()));
         }
         return caller.call(RUN, request(steps), payload -> {
                     List<Value> results = TransactionReply.results(payload);

@@ -13,8 +13,6 @@ import java.util.function.Function;
 public interface TransactionParticipant {
     /** A command of a transaction. Its arguments must not be modified. */
     record Step(String command, Arguments arguments) {
-        public static final String REQUIRE = "transaction.require";
-
         private static final Set<String> SETTLING = Set.of("ack", "nack", "reject");
 
         /** The receipts that it acks, nacks or rejects, if it is a command of this family ("queue" or "stream"). */

@@ -1,6 +1,6 @@
 package io.synap.protocol.oplog;
 
-/** How a keyed queue message has ended. Thread-safe. Codes are part of the on-disk format. */
+/** The final status of a keyed queue message. Thread-safe. Codes are part of the on-disk format. */
 public enum QueueOutcomeStatus {
     COMPLETED(0),
     CANCELLED(1),

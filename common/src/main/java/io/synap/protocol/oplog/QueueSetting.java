@@ -47,7 +47,7 @@ public enum QueueSetting {
     RATE_PERIOD_MILLIS(18, 1_000, 1, QueueSetting.MILLIS_MAX),
     /** The maximum number of messages in flight per fairness key; 0 for no limit. */
     FAIRNESS_IN_FLIGHT_MAX(19, 0, 0, Integer.MAX_VALUE),
-    /** What runs the queue's jobs: 0 it has none, 1 a worker, 2 a webhook, 3 the server. The engine only stores it. */
+    /** The handler of the queue's jobs: 0 it has none, 1 a worker, 2 a webhook, 3 the server. The engine only stores it. */
     JOB_HANDLER(20, 0, 0, 3),
     /** The maximum number of outcomes of keyed messages; the oldest are removed first. 0 keeps none. */
     OUTCOMES_MAX(21, 0, 0, Integer.MAX_VALUE),

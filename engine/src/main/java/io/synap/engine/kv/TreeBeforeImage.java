@@ -26,7 +26,7 @@ final class TreeBeforeImage implements UndoJournal.Entry {
 
     private static final byte[] NO_ITEM = {};
 
-    /** What undoes a change. */
+    /** The action that undoes a change. */
     private enum Inverse {
         PUT_MEMBER,
         REMOVE_MEMBER,

@@ -21,7 +21,7 @@ final class KeyedQueueFixture implements AutoCloseable, QueueListener {
 
     final QueueEngineFixture store = new QueueEngineFixture();
 
-    /** What the listener was told. */
+    /** The events that the listener has received. */
     final List<String> events = new ArrayList<>();
 
     KeyedQueueFixture() {

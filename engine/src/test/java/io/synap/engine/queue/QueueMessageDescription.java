@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a reader sees of a message, a dead letter or an outcome, either in the engine or in the reference model. */
+/** The visible fields of a message, a dead letter or an outcome, either in the engine or in the reference model. */
 record QueueMessageDescription(
         long id,
         QueueMessageState state,

@@ -58,7 +58,7 @@ final class QueueReferenceModel {
     final List<Long> numbers = new ArrayList<>();
     final List<QueueEngineFixture.Received> received = new ArrayList<>();
 
-    /** What the {@link QueueListener} is told. */
+    /** An event for the {@link QueueListener}. */
     final List<String> events = new ArrayList<>();
 
     void apply(Operation operation, long at) {

@@ -122,7 +122,7 @@ final class QueueRollbackTest {
                 Map.of(QueueSetting.DEDUP_WINDOW_MILLIS, 300L, QueueSetting.OUTCOMES_MAX, 20L));
     }
 
-    /** What the digest does not cover, because it follows from the messages. */
+    /** The state that the digest does not cover, because it follows from the messages. */
     private static List<Object> derivedState(Shard shard) {
         List<Object> state = new ArrayList<>(List.of(shard.queues().count()));
         for (Queue queue : shard.queues().queuesAfter(null)) {

@@ -160,7 +160,8 @@ final class JobClientTest {
     @ValueSource(booleans = {false, true})
     void unusableResultFailsTheJobWithoutARetry(boolean embedded) {
         Jobs<String, String> jobs = declared(client(embedded));
-        Map<String, String> results = Map.of("1", '"' + "x".repeat(1_500_000) + '"', "2", "not JSON", "3", "\"\uD800\"");
+        Map<String, String> results =
+                Map.of("1", '"' + "x".repeat(1_500_000) + '"', "2", "not JSON", "3", "\"\uD800\"");
         try (Worker _ = jobs.worker(type).listener(listener).handleWithResult(job -> results.get(job.payload()))) {
             for (String payload : results.keySet()) {
                 assertThatThrownBy(() -> jobs.blocking().runAndWait(type, payload, SOON))
@@ -346,8 +347,12 @@ final class JobClientTest {
     @ValueSource(booleans = {false, true})
     void optionsReachTheRunAndTheHandler(boolean embedded) {
         Jobs<String, String> jobs = declared(client(embedded));
-        RunOptions options =
-                RunOptions.none().key("k").replace().priority(7).orderingKey("o").fairnessKey("acme");
+        RunOptions options = RunOptions.none()
+                .key("k")
+                .replace()
+                .priority(7)
+                .orderingKey("o")
+                .fairnessKey("acme");
         Instant later = Instant.now().plus(Duration.ofDays(30));
 
         assertThat(jobs.blocking().run(type, "1", options.runAt(later)).replaced())
@@ -436,7 +441,10 @@ final class JobClientTest {
             }
             return "not JSON, and never sent";
         })) {
-            assertThat(client.jobs().blocking().waitFor(started.join().id(), SOON).result())
+            assertThat(client.jobs()
+                            .blocking()
+                            .waitFor(started.join().id(), SOON)
+                            .result())
                     .contains(large);
         }
         assertThat(client.kv().blocking().get("{" + type + "}shipped")).contains("1");

@@ -248,7 +248,7 @@ final class TransactionClientTest {
         }
     }
 
-    /** What a handler does with a transaction that settles its item and aborts. */
+    /** A handler's reaction to a transaction that settles its item and aborts. */
     enum Handling {
         IN_FLIGHT(true),
         FAILED_UNOBSERVED(true),

@@ -19,8 +19,7 @@ final class DisabledExtensionsTest {
             Pattern.compile("] io\\.synap\\.(?:logs|jobs|monitoring|alerting|analysis)\\.([\\w.]+)");
 
     /** The classes that routes, permissions and metrics need even while the extensions are disabled. */
-    private static final Pattern DECLARATION =
-            Pattern.compile("descriptor\\..*|.*(Extension|Counters|IngestProblem)");
+    private static final Pattern DECLARATION = Pattern.compile("descriptor\\..*|.*(Extension|Counters|IngestProblem)");
 
     @Test
     @Tag("ci")

@@ -215,7 +215,11 @@ class JobMigrationTest {
                 write(
                         storage,
                         new KvOperation.Set(
-                                Bytes.utf8("large" + key), value, new Expiry.None(), new Condition.Always(), /* returnOld= */ false));
+                                Bytes.utf8("large" + key),
+                                value,
+                                new Expiry.None(),
+                                new Condition.Always(),
+                                /* returnOld= */ false));
             }
         }
 

@@ -39,7 +39,7 @@ public final class JobScheduleDescriptors {
                     "late_ms_max", "A tick that is overdue by more than this counts as missed.")
             .range(1000, Duration.ofDays(1));
     public static final Field OVERLAP =
-            string("overlap", "What a tick does while a job of the schedule is unfinished: allow or skip.");
+            string("overlap", "The behaviour of a tick while a job of the schedule is unfinished: allow or skip.");
     private static final Field NEXT_MS = integer("next_ms", "The next firing time.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
     private static final Field LAST_MISSED_MS =

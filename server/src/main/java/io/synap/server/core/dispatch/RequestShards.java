@@ -11,6 +11,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.wire.TransactionSteps;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
@@ -29,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  * @param hasHiddenConflicts whether a request for other shards, or for none, can depend on this one
  */
 public record RequestShards(long mask, boolean hasHiddenConflicts) {
-    /** The step of a transaction that states a condition. It is no command of the catalogue. */
-    public static final String CONDITION_STEP = "transaction.require";
-
     public static final RequestShards UNKNOWN = new RequestShards(-1L, /* hasHiddenConflicts= */ true);
     private static final RequestShards NONE = new RequestShards(0, /* hasHiddenConflicts= */ false);
 
@@ -122,7 +120,7 @@ public record RequestShards(long mask, boolean hasHiddenConflicts) {
         }
         RequestShards shards = NONE;
         for (JsonNode step : steps) {
-            if (step.path("command").asText().equals(CONDITION_STEP)) {
+            if (step.path("command").asText().equals(TransactionSteps.REQUIRE)) {
                 shards = shards.and(ofCondition(step.path("payload")));
                 continue;
             }

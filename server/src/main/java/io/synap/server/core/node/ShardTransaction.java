@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>EXEC, scripts and {@code transaction.run} make their transaction reversible with {@link ShardAccessor#openJournal}.
  * An error that Redis also has leaves the earlier writes of EXEC or a script, as it does in Redis. A limit that only Synap
- * has becomes the {@link #abortCause}, and whoever has opened the journal then rolls back. Any other transaction is one
+ * has becomes the {@link #abortCause}, and the code that has opened the journal then rolls back. Any other transaction is one
  * command, which validates everything before its first write.
  */
 public final class ShardTransaction {

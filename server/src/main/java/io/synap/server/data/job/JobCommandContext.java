@@ -28,7 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the handlers of the job commands on one event loop share: their services, and their common steps. Confined to it. */
+/** The services and common steps that the handlers of the job commands on one event loop share. Confined to it. */
 final class JobCommandContext {
     /** The log space to allow for a command, beside its payload or its result. */
     private static final int OVERHEAD_LOG_BYTES = 8 << 10;

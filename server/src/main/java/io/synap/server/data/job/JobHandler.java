@@ -3,7 +3,7 @@ package io.synap.server.data.job;
 import io.synap.engine.queue.Queue;
 import io.synap.protocol.oplog.QueueSetting;
 
-/** What executes the jobs of a queue, in the order of the values of {@link QueueSetting#JOB_HANDLER}. */
+/** The handler that executes the jobs of a queue, in the order of the values of {@link QueueSetting#JOB_HANDLER}. */
 public enum JobHandler {
     /** The queue is no job queue, or its type is not migrated or repaired yet. */
     NONE,

@@ -6,7 +6,7 @@ import io.synap.server.core.security.OperationRequester;
 import java.nio.ByteBuffer;
 
 /**
- * What the server knows about the start of a job. It is stored as the origin of the job's message, which no client can
+ * The server's record of the start of a job. It is stored as the origin of the job's message, which no client can
  * set, and stays in its outcome. Immutable.
  *
  * <p>The encoding is a byte of flags and the time of creation. The recipient's two ids follow if there is a recipient,

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 
 /**
- * What a worker has reported in its current attempt. It is stored as the annotation of the job's message: a byte for
+ * The progress that a worker has reported in its current attempt. It is stored as the annotation of the job's message: a byte for
  * the percentage, and then the note. Immutable.
  */
 public record JobProgress(int percent, String note) {

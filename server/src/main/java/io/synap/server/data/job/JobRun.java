@@ -20,7 +20,7 @@ record JobRun(
     static final String CANCELLED_ERROR = "it was cancelled";
 
     /**
-     * What the start of the job has fixed.
+     * The fields that the start of the job has fixed.
      *
      * @param priority negative for the default of the queue
      */

@@ -28,7 +28,7 @@ final class JobStartHandler implements CommandHandler {
     private static final int RANDOM_KEY_CHARS = 20;
 
     /**
-     * What a publish has done.
+     * The result of a publish.
      *
      * @param isRetry whether an earlier attempt in the same idempotency session has done it
      */

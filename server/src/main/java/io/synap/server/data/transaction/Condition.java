@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** What must be true for a transaction to commit: a watch, or a step {@code transaction.require}. Immutable. */
+/** A condition for the commit of a transaction: a watch, or a step {@code transaction.require}. Immutable. */
 sealed interface Condition {
     /** The shard that it reads, as a mask; bit i is shard i. */
     long shards();

@@ -1,8 +1,8 @@
 package io.synap.server.data.transaction;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.wire.TransactionSteps;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 
@@ -39,7 +39,7 @@ sealed interface PlannedStep {
     record Requirement(Condition condition) implements PlannedStep {
         @Override
         public String name() {
-            return RequestShards.CONDITION_STEP;
+            return TransactionSteps.REQUIRE;
         }
 
         @Override

@@ -9,6 +9,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.wire.TransactionSteps;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -47,7 +48,7 @@ final class TransactionPlanner {
         for (Step step : steps) {
             try {
                 planned.add(
-                        step.command().equals(RequestShards.CONDITION_STEP)
+                        step.command().equals(TransactionSteps.REQUIRE)
                                 ? planRequirement(step)
                                 : planCommand(step, isFirstAccessCheck));
             } catch (SynapException e) {

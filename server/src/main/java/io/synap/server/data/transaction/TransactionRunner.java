@@ -43,7 +43,7 @@ final class TransactionRunner {
     /** Limits the results, because they are written while the shards are locked. */
     private static final int RESULTS_BYTES_MAX = 8 << 20;
 
-    /** What the error of a step does. */
+    /** The effect of a step's error. */
     enum OnError {
         ROLL_BACK,
         /** As in Redis' EXEC, it becomes the step's result, unless it comes from a limit that only Synap has. */

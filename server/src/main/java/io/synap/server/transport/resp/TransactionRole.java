@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp;
 
-/** How a command behaves after MULTI. Immutable. */
+/** The behaviour of a command after MULTI. Immutable. */
 public enum TransactionRole {
     /** It is executed at once. */
     NOT_QUEUED,

@@ -47,7 +47,8 @@ final class JobDurabilityTest {
 
         try (TestServer server = TestServer.persistent(folder);
                 JobTestClient jobs = connect(server)) {
-            assertThat(keys.stream().map(key -> withoutNodeTimes(jobs.get(key)))).isEqualTo(before);
+            assertThat(keys.stream().map(key -> withoutNodeTimes(jobs.get(key))))
+                    .isEqualTo(before);
             assertThat(jobs.run("done", "").path("status").asText()).isEqualTo("completed");
             assertThat(jobs.report(receipt, ",'complete':true").path("status").asText())
                     .isEqualTo("completed");
@@ -62,7 +63,8 @@ final class JobDurabilityTest {
 
     @Test
     void jobsReportCompleteAndCancelWhileMemoryIsFull() throws IOException {
-        try (TestServer server = TestServer.start("persistence.enabled=false", "metrics.host=false", "memory.max=64mb");
+        try (TestServer server =
+                        TestServer.start("persistence.enabled=false", "metrics.host=false", "memory.max=64mb");
                 JobTestClient jobs = connect(server).declare("")) {
             String wait = jobs.send("jobs.run", "'type':'$','key':'done','wait_ms':60000");
             var _ = jobs.run("unwanted", "");

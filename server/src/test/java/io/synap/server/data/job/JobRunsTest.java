@@ -158,7 +158,9 @@ final class JobRunsTest {
         var _ = jobs.onQueue("queue.nack", ",'receipt':'" + first + "','error':'timeout'");
 
         String second = jobs.receiveReceipt();
-        assertThat(jobs.get("k").toString()).contains("\"progress\":0", "timeout").doesNotContain("half", "stale");
+        assertThat(jobs.get("k").toString())
+                .contains("\"progress\":0", "timeout")
+                .doesNotContain("half", "stale");
         assertThat(jobs.error("jobs.report", "'type':'$','receipt':'" + first + "','progress':90"))
                 .contains("LEASE_LOST");
         var _ = jobs.report(second, ",'complete':true");
@@ -339,7 +341,9 @@ final class JobRunsTest {
                 "'correlation_id':'two\\nlines'",
                 "'schedule':'forged'",
                 "'tick_ms':1")) {
-            assertThat(jobs.error("jobs.run", "'type':'$'," + fields)).as(fields).contains("INVALID_ARGUMENT");
+            assertThat(jobs.error("jobs.run", "'type':'$'," + fields))
+                    .as(fields)
+                    .contains("INVALID_ARGUMENT");
         }
         assertThat(scan("")).isEmpty();
         assertThat(jobs.error("jobs.run", "'type':'{}a'")).contains("INVALID_ARGUMENT");
@@ -364,7 +368,8 @@ final class JobRunsTest {
             String wait = shop.send("jobs.get_run", "'id':'$:k','wait_ms':60000");
             assertThat(shop.receiveReceipt()).isEqualTo("1-1");
             assertThat(shop.error("transaction.run", steps(cancel, fail))).contains("step 1");
-            assertThat(shop.error("transaction.run", steps(count, complete, fail))).contains("step 2");
+            assertThat(shop.error("transaction.run", steps(count, complete, fail)))
+                    .contains("step 2");
             assertThat(shop.status("k")).isEqualTo("running");
             assertThat(shop.hasResponse(wait)).isFalse();
 
@@ -395,8 +400,10 @@ final class JobRunsTest {
     @Test
     void queueOfATypeWithAHashTagIsInternal() {
         try (JobTestClient shop = newType("{shop}")) {
-            assertThat(shop.onQueue("queue.stats", "").path("job_type").asText()).isEqualTo(shop.type);
-            assertThat(shop.error("queue.delete", "'queue':'" + shop.queue + "'")).contains("force");
+            assertThat(shop.onQueue("queue.stats", "").path("job_type").asText())
+                    .isEqualTo(shop.type);
+            assertThat(shop.error("queue.delete", "'queue':'" + shop.queue + "'"))
+                    .contains("force");
         }
     }
 
@@ -456,7 +463,8 @@ final class JobRunsTest {
 
         assertThat(jobs.receiveKey()).isEqualTo("now");
         assertThat(jobs.onQueue("queue.len", "").path("depth").asInt()).isEqualTo(21_002);
-        assertThat(jobs.call("jobs.scan_runs", "'type':'$','correlation_id':'wanted'").path("items"))
+        assertThat(jobs.call("jobs.scan_runs", "'type':'$','correlation_id':'wanted'")
+                        .path("items"))
                 .isEmpty();
         assertThat(scan(",'correlation_id':'wanted'")).containsExactly("oldest");
     }
@@ -486,7 +494,8 @@ final class JobRunsTest {
         jobs.close();
         jobs = new JobTestClient(new JsonWebSocketClient(http, server.httpPort(), "/ws", null), jobs.type);
         String shortWait = wait.replace("60000", "1") + "'greedy'";
-        Eventually.until(() -> jobs.response(jobs.send("jobs.run", shortWait)).path("success").asBoolean());
+        Eventually.until(() ->
+                jobs.response(jobs.send("jobs.run", shortWait)).path("success").asBoolean());
     }
 
     @Test
@@ -497,9 +506,8 @@ final class JobRunsTest {
         var _ = jobs.complete(jobs.receiveReceipt(), 0);
         var _ = jobs.onQueue("queue.reject", ",'receipt':'" + jobs.receiveReceipt() + "','error':'no route'");
 
-        Eventually.until(() -> server.ask("GET /api/v1/streams/user_ada/events")
-                .toString()
-                .contains("job.failed"));
+        Eventually.until(() ->
+                server.ask("GET /api/v1/streams/user_ada/events").toString().contains("job.failed"));
         assertThat(server.ask("GET /api/v1/streams/user_ada/events").toString())
                 .contains("job.completed", jobs.type + ":done", jobs.type + ":dead", "no route");
         String label = "type=\"" + jobs.type + "\"} ";

@@ -39,8 +39,8 @@ final class JobShardGroupClusterTest {
     }
 
     private static void awaitsOverHttp(TwoGroupCluster cluster, JobTestClient worker) {
-        CompletableFuture<String> reply = CompletableFuture.supplyAsync(
-                () -> cluster.post(1, "/jobs/%7Bshop%7Dmail/run", "{\"wait_ms\":60000}"));
+        CompletableFuture<String> reply =
+                CompletableFuture.supplyAsync(() -> cluster.post(1, "/jobs/%7Bshop%7Dmail/run", "{\"wait_ms\":60000}"));
         String receipt = worker.onQueue("queue.receive", ",'wait_ms':20000")
                 .at("/messages/0/receipt")
                 .asText();

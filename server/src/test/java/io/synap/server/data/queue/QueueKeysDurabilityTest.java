@@ -3,7 +3,6 @@ package io.synap.server.data.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.protocol.oplog.Bytes;
@@ -77,7 +76,8 @@ final class QueueKeysDurabilityTest {
                 TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient feed = new JsonWebSocketClient(http, server.httpPort(), "/ws", null)) {
             redis(server, "QCREATE q");
-            assertThat(feed.ask("changes.subscribe", "{'match':['q']}").toString()).contains("\"success\":true");
+            assertThat(feed.ask("changes.subscribe", "{'match':['q']}").toString())
+                    .contains("\"success\":true");
             ask(server, "POST ~/messages {'messages':[{'payload':'a','message_key':'k'},{'payload':'b'}]}");
             ask(server, "POST ~/receive {}");
             QueueService service = new QueueService(server.node().newAccessor(), new QueueLimits(1000, 1000));

@@ -380,7 +380,8 @@ final class QueueKeysTest {
         publishTrusted("k");
         assertThat(text("GET ~/message-keys/k")).contains("'trusted':true").doesNotContain("secret");
 
-        assertThat(publish("'payload':'forged','message_key':'k','replace':true")).contains("'replaced':true");
+        assertThat(publish("'payload':'forged','message_key':'k','replace':true"))
+                .contains("'replaced':true");
         assertThat(text("POST ~/receive {'no_ack':true}")).contains("forged").doesNotContain("trusted");
 
         assertThat(text("GET ~")).contains("'outcomes':1");

@@ -36,7 +36,7 @@ final class TransactionRollbackTest {
     @AutoClose
     private final TestHttpClient http = new TestHttpClient();
 
-    /** What a rollback must restore, and what a replica and a restart must agree on. */
+    /** The state that a rollback must restore, and on which a replica and a restart must agree. */
     private record ShardState(long digest, long sequence, long usedBytes) {
         static ShardState of(TestServer server, int index) {
             Shard shard = server.engine().shard(index);

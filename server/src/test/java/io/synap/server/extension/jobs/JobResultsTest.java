@@ -154,8 +154,7 @@ class JobResultsTest {
         JobQueueFixture full = new JobQueueFixture(SERVER, "'handler':'worker'");
         JobQueueFixture later = new JobQueueFixture(SERVER, "'handler':'worker'");
         full.queues.create(full.name, QueueSettings.none().maxBytes(1));
-        List.of(jobs, full, later)
-                .forEach(each -> send(each.type, "jobs.run", "'type':'" + each.type + "','key':'k'"));
+        List.of(jobs, full, later).forEach(each -> send(each.type, "jobs.run", "'type':'" + each.type + "','key':'k'"));
 
         assertThat(status(full.type)).contains("MESSAGE_TOO_LARGE");
         assertThat(full.get("/runs?type=" + full.type).path("data")).isEmpty();

@@ -35,7 +35,8 @@ class JobTypesTest {
     }
 
     private static Value settingsOf(String queue) {
-        return Caller.await(SERVER.client().command("queue.stats", Arguments.none().text("queue", queue)))
+        return Caller.await(
+                        SERVER.client().command("queue.stats", Arguments.none().text("queue", queue)))
                 .get("settings");
     }
 
@@ -98,7 +99,8 @@ class JobTypesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "{eu}"})
     void deletedQueueIsRecreatedWithoutAJobCommand(String tag) {
-        JobQueueFixture jobs = new JobQueueFixture(SERVER, tag + LogServerFixture.newId(), WORKER + ",'attempts_max':9");
+        JobQueueFixture jobs =
+                new JobQueueFixture(SERVER, tag + LogServerFixture.newId(), WORKER + ",'attempts_max':9");
 
         jobs.queues.forceDelete(jobs.name);
 
@@ -143,8 +145,8 @@ class JobTypesTest {
 
         assertThat(jobs.get(list).path("truncated").asBoolean()).isTrue();
         Map.of("&causation_id=last", newest, "&ended_ms__gt=0", ended, "&correlation_id=order-7", oldest)
-                .forEach((filter, id) ->
-                        assertThat(jobs.get(list + filter).findValuesAsText("id")).isEqualTo(List.of(id)));
+                .forEach((filter, id) -> assertThat(jobs.get(list + filter).findValuesAsText("id"))
+                        .isEqualTo(List.of(id)));
         assertThat(jobs.get("/runs?id=" + oldest).findValuesAsText("id")).containsExactly(oldest);
     }
 }

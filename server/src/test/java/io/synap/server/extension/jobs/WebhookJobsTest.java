@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How a receiver's answer, a cancel and a purge end the attempt of a webhook job. */
+/** A receiver's answer, a cancel and a purge end the attempt of a webhook job. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WebhookJobsTest {
     private static final LogServerFixture SERVER =

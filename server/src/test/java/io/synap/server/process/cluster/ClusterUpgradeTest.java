@@ -107,8 +107,9 @@ class ClusterUpgradeTest {
     }
 
     private void transferTo(int member) {
-        Eventually.untilAskingRarely(() -> members.http(member, "POST", "/cluster/drain", "{\"to\":\"n" + member + "\"}")
-                .startsWith("200 "));
+        Eventually.untilAskingRarely(
+                () -> members.http(member, "POST", "/cluster/drain", "{\"to\":\"n" + member + "\"}")
+                        .startsWith("200 "));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.synap.scripts.docs;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.synap.protocol.wire.TransactionSteps;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,9 +19,6 @@ import java.util.stream.Stream;
 final class KnownApiNames {
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final Pattern OF_THE_LAUNCHER = Pattern.compile("(aot|bench|build|package|test)\\b");
-
-    /** It is only a step of a transaction, so the server does not list it as a command. */
-    private static final String CONDITION_STEP = "transaction.require";
 
     private final Pattern routes;
     private final Set<String> commands;
@@ -68,7 +66,7 @@ final class KnownApiNames {
                                 routes.asMatchPredicate()),
                         unknown(
                                 found("(?:\\bcommand\"?: ?|\\.command\\()['\"](\\w+\\.\\w+)['\"]", text),
-                                name -> commands.contains(name) || name.equals(CONDITION_STEP)),
+                                name -> commands.contains(name) || name.equals(TransactionSteps.REQUIRE)),
                         unknown(
                                 found("redis-cli -p 6380 (?:--\\S+ )*([A-Za-z][\\w.]*)", shell),
                                 name -> redisCommands.contains(name.toLowerCase(Locale.ROOT))),

@@ -30,7 +30,7 @@ record LegacyJobRun(
     private static final Set<String> UNFINISHED = Set.of("waiting", RUNNING, "failed");
 
     /**
-     * What changes in a run.
+     * The changing fields of a run.
      *
      * @param messageId 0 if the server stopped before it stored the id, or if the dead letter is gone
      * @param startedMs the start of the last attempt
