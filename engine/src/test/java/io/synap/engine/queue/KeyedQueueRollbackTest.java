@@ -192,7 +192,7 @@ final class KeyedQueueRollbackTest {
             String key = "k" + i;
             List<Block> ofKey = blocks.stream()
                     .filter(block -> block.key().equals(key))
-                    .sorted(Comparator.comparing(Block::hasEnded).thenComparing(block -> -block.id()))
+                    .sorted(Comparator.comparing(Block::hasEnded).thenComparingLong(block -> -block.id()))
                     .toList();
             long found = KeyedQueueFixture.find(queue, key);
             assertThat(found == 0 ? List.<Block>of() : List.of(Block.of(found)))

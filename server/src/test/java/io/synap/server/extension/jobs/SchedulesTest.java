@@ -130,7 +130,7 @@ class SchedulesTest {
     void intervalScheduleTicksAtTheMultiplesOfItsInterval() {
         create("'cron':'@every 1m30s','missed':'all','time_zone':'europe/berlin'");
         long first = 90 - start.getEpochSecond() % 90;
-        pass(Duration.ofSeconds(180));
+        pass(Duration.ofMinutes(3));
 
         assertThat(jobs.ids()).isEqualTo(ticks(first, first + 90));
         assertThat(jobs.get(schedule).path("time_zone").asText()).isEqualTo("Europe/Berlin");
