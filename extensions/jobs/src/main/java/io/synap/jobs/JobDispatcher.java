@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 final class JobDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(JobDispatcher.class);
-    private static final Duration LEASE = Duration.ofSeconds(30);
+    static final Duration LEASE = Duration.ofSeconds(30);
     private static final long RENEWAL_NANOS = LEASE.toNanos() / 4;
     private static final ReceiveOptions LONG_POLL =
             ReceiveOptions.none().lease(LEASE).waitUpTo(Duration.ofSeconds(20));

@@ -77,6 +77,8 @@ final class JobExecutor {
                     BuiltInJobType.valueOf(type.id()),
                     SnakeCaseJson.read(delivery.payload(), JsonNode.class).path("payload"));
         }
+        // This fails if the job was cancelled before the dispatcher could abort its attempt.
+        var _ = Caller.await(queues.extend(delivery, JobDispatcher.LEASE));
         int status = webhooks.post(
                 URI.create(type.url()),
                 type.secret(),

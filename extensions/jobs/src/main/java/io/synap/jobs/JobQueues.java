@@ -1,23 +1,30 @@
 package io.synap.jobs;
 
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.job.JobQueueLimits;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -32,6 +39,10 @@ final class JobQueues {
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
     private static final Duration MIGRATION_WAIT_MAX = Duration.ofSeconds(5);
     private static final Duration MIGRATION_CHECK_INTERVAL = Duration.ofMillis(50);
+    private static final Duration LOCK_WAIT_MAX = Duration.ofSeconds(30);
+
+    /** Limits the waits for a type with a hash tag. Its shard group can be unavailable, and threads are shared. */
+    private static final Duration TAGGED_WAIT_MAX = Duration.ofSeconds(3);
 
     private final SynapClient client;
     private final JobStore store;
@@ -55,10 +66,24 @@ final class JobQueues {
         this.onTypeChanged = onTypeChanged;
     }
 
-    /** Runs an action under the lock of the type's shard. */
+    /**
+     * Runs an action under the lock of the type's shard.
+     *
+     * @throws SynapException OVERLOADED if the lock is not free in time
+     */
     <T> T callLocked(String type, Supplier<T> action) {
         Lock lock = shardLocks.get(JobType.shard(type));
-        lock.lock();
+        Duration waitMax = JobStorageNames.hasHashTag(type) ? TAGGED_WAIT_MAX : LOCK_WAIT_MAX;
+        try {
+            if (!lock.tryLock(waitMax.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw new SynapException(
+                        ErrorCode.OVERLOADED,
+                        "the shard of the job type '" + type + "' is busy or unavailable; retry later");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
         try {
             return action.get();
         } finally {
@@ -73,15 +98,43 @@ final class JobQueues {
     }
 
     /**
+     * Returns a test for whether the shard of one of these types responds. The shards are asked concurrently. A type
+     * without a hash tag is in the shard of the job store, and therefore counts as available.
+     */
+    Predicate<JobType> checkAvailability(List<JobType> types) {
+        Map<Integer, CompletionStage<Boolean>> responses = new HashMap<>();
+        for (JobType type : types) {
+            if (JobStorageNames.hasHashTag(type.id())) {
+                responses.computeIfAbsent(JobType.shard(type.id()), _ -> client.within(TAGGED_WAIT_MAX)
+                        .command("queue.stats", queueOf(type))
+                        .handle((_, failure) -> failure == null || !isOutage(Caller.cause(failure))));
+            }
+        }
+        return type -> !JobStorageNames.hasHashTag(type.id())
+                || Optional.ofNullable(responses.get(JobType.shard(type.id())))
+                        .map(response -> Caller.await(response))
+                        .orElse(true);
+    }
+
+    private static boolean isOutage(Throwable failure) {
+        return failure instanceof SynapClientException error
+                && (error.kind() == ErrorCode.Kind.UNAVAILABLE || error.kind() == ErrorCode.Kind.INDETERMINATE);
+    }
+
+    /**
      * Creates or configures the queue, and then stores the type. The queue comes first, because the server refuses a
-     * new one when memory is full. The caller holds the shard's lock.
+     * new one when memory is full. It accepts jobs once it has {@code job_handler}, which only a stored type gets.
+     * The caller holds the shard's lock.
      *
      * @param limits the settings to change that only the queue stores
      */
     void save(JobType type, Arguments limits) {
+        Arguments handler = Arguments.none().text("job_handler", type.handler());
+        boolean isNew = store.callLocked(
+                contents -> contents.find(JobType.class, type.id()).isEmpty());
         configure(
                 type,
-                limits.text("job_handler", type.handler())
+                (isNew ? limits : limits.and(handler))
                         .integer("max_depth", settings.waitingMax())
                         .integer("lease_ms", type.timeoutMs())
                         .integer("max_deliveries", type.attemptsMax())
@@ -96,6 +149,9 @@ final class JobQueues {
                 contents.put(type);
             }
         });
+        if (isNew) {
+            configure(type, handler);
+        }
         onTypeChanged.accept(type.id());
     }
 
@@ -119,11 +175,13 @@ final class JobQueues {
      * @return false if the type waits for its migration from version 1.2
      */
     boolean repair(JobType type) {
+        // The last batch of the migration sets the handler and removes the rows, so the rows must be read first.
+        boolean hasRowsToMigrate = store.callLocked(JobStore.Contents::hasRowsToMigrate);
         Optional<Value> stats = stats(type);
         if (stats.filter(JobQueues::isJobQueue).isPresent()) {
             return true;
         }
-        if (awaitsMigration(stats)) {
+        if (hasRowsToMigrate && stats.isPresent()) {
             return false;
         }
         save(type, Arguments.none());

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Searches the runs of all types that a caller may read. Thread-safe. */
@@ -53,9 +54,11 @@ final class JobRunListing {
 
     private final SynapClient client;
     private final JobTypeRegistry types;
+    private final JobQueues queues;
     private final int historyMax;
 
-    JobRunListing(SynapClient client, JobTypeRegistry types, int historyMax) {
+    JobRunListing(SynapClient client, JobTypeRegistry types, JobQueues queues, int historyMax) {
+        this.queues = queues;
         this.historyMax = historyMax;
         this.client = client;
         this.types = types;
@@ -69,7 +72,7 @@ final class JobRunListing {
         return readableTypes(caller)
                 .flatMap(type -> correlationIds.stream()
                         .map(id -> Arguments.none().text("correlation_id", id))
-                        .map(filter -> new JobRunScan(client, type, filter, PAGE_RUNS_MAX)))
+                        .map(filter -> new JobRunScan(client, type.id(), filter, PAGE_RUNS_MAX)))
                 .toList();
     }
 
@@ -83,9 +86,10 @@ final class JobRunListing {
                 .filter(type -> !request.json(TYPE).isTextual() || type.id().equals(request.text(TYPE)))
                 .toList();
         int runsMax = Math.min(historyMax + OPEN_RUNS_MAX, SCANNED_RUNS_MAX / Math.max(1, selected.size()));
+        Predicate<JobType> isAvailable = queues.checkAvailability(selected);
         AtomicBoolean isTruncated = new AtomicBoolean();
         Stream<JobRun> runs = selected.stream().mapMulti((type, onRun) -> {
-            if (!scanType(type, filtersOf(request), runsMax, onRun)) {
+            if (!isAvailable.test(type) || !scanType(type, filtersOf(request), runsMax, onRun)) {
                 isTruncated.set(true);
             }
         });
@@ -123,7 +127,7 @@ final class JobRunListing {
     }
 
     private boolean scan(JobType type, Arguments filters, int runsMax, Consumer<JobRun> onRun) {
-        JobRunScan scan = new JobRunScan(client, type, filters, Math.min(runsMax, PAGE_RUNS_MAX));
+        JobRunScan scan = new JobRunScan(client, type.id(), filters, Math.min(runsMax, PAGE_RUNS_MAX));
         List<JobRun> runs = new ArrayList<>();
         boolean hasMore = true;
         for (int page = 0; hasMore && page < PAGES_MAX && runs.size() < runsMax; page++) {

@@ -16,20 +16,25 @@ public final class JobRunScan {
     private Optional<String> cursor = Optional.empty();
 
     /** @param filters further arguments of {@code jobs.scan_runs} */
-    JobRunScan(SynapClient client, JobType type, Arguments filters, int pageRuns) {
+    JobRunScan(SynapClient client, String type, Arguments filters, int pageRuns) {
         this.client = client;
-        selection = filters.copy().text("type", type.id()).integer("limit", pageRuns);
+        selection = filters.copy().text("type", type).integer("limit", pageRuns);
     }
 
     /** Returns whether more pages remain. */
     public boolean readNextPage(Consumer<JobRun> onRun) {
         Arguments arguments = selection.copy();
         cursor.ifPresent(from -> arguments.text("cursor", from));
-        // The type can be deleted at any time.
-        Optional<Value> page = StorageCalls.find(
-                ErrorCode.JOB_NOT_FOUND, () -> Caller.await(client.command("jobs.scan_runs", arguments)));
+        // The type or its queue can be deleted at any time.
+        Optional<Value> page = StorageCalls.find(ErrorCode.JOB_NOT_FOUND, () -> readFromQueue(arguments))
+                .flatMap(found -> found);
         page.ifPresent(found -> found.get("items").elements().forEach(run -> onRun.accept(JobRun.of(run))));
         cursor = page.flatMap(found -> found.get("next_cursor").textIfAny());
         return cursor.isPresent();
+    }
+
+    private Optional<Value> readFromQueue(Arguments arguments) {
+        return StorageCalls.find(
+                ErrorCode.QUEUE_NOT_FOUND, () -> Caller.await(client.command("jobs.scan_runs", arguments)));
     }
 }

@@ -36,7 +36,7 @@ record JobSchedule(
         implements JobStore.Item {
     private static final int MISSED_MAX_DEFAULT = 100;
     private static final int LATE_MILLIS_MAX_DEFAULT = 60_000;
-    private static final int OPEN_JOBS_MAX = 32;
+    static final int OPEN_JOBS_MAX = 32;
     static final List<String> POLICIES = List.of("skip", "one", "all");
     static final String OVERLAP_ALLOW = "allow";
     static final String OVERLAP_SKIP = "skip";
@@ -49,6 +49,7 @@ record JobSchedule(
      * @param lastMissedMs the last missed tick that was not published; 0 for none
      * @param lastSkippedMs the last tick that was skipped for an overlap; 0 for none, which is not stored
      * @param openJobs the ids of the latest jobs that may be unfinished or dead, for the check of overlaps
+     * @param tracksOpenJobs false if jobs were started without being remembered, so that the queue must be searched
      */
     record Position(
             long afterMs,
@@ -56,18 +57,24 @@ record JobSchedule(
             long lastTickMs,
             long lastMissedMs,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastSkippedMs,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> openJobs) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> openJobs,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean tracksOpenJobs) {
         Position {
             List<String> ids = Objects.requireNonNullElse(openJobs, List.of());
             openJobs = List.copyOf(ids.subList(Math.max(0, ids.size() - OPEN_JOBS_MAX), ids.size()));
         }
 
         Position afterPublishing(long tick, long nextTick) {
-            return new Position(tick, nextTick, tick, lastMissedMs, lastSkippedMs, openJobs);
+            return new Position(tick, nextTick, tick, lastMissedMs, lastSkippedMs, openJobs, tracksOpenJobs);
         }
 
         Position withOpenJobs(List<String> ids) {
-            return new Position(afterMs, nextMs, lastTickMs, lastMissedMs, lastSkippedMs, ids);
+            return new Position(afterMs, nextMs, lastTickMs, lastMissedMs, lastSkippedMs, ids, tracksOpenJobs);
+        }
+
+        Position untracked() {
+            return new Position(
+                    afterMs, nextMs, lastTickMs, lastMissedMs, lastSkippedMs, openJobs, /* tracksOpenJobs= */ false);
         }
     }
 
@@ -91,7 +98,8 @@ record JobSchedule(
                         /* lastTickMs= */ 0,
                         /* lastMissedMs= */ 0,
                         /* lastSkippedMs= */ 0,
-                        List.of()));
+                        List.of(),
+                        /* tracksOpenJobs= */ false));
     }
 
     JsonNode payloadJson() {
@@ -111,7 +119,8 @@ record JobSchedule(
                         position.lastTickMs(),
                         position.lastMissedMs(),
                         position.lastSkippedMs(),
-                        position.openJobs()),
+                        position.openJobs(),
+                        position.tracksOpenJobs()),
                 isPaused);
     }
 

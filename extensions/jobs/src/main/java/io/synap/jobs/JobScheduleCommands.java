@@ -188,6 +188,9 @@ final class JobScheduleCommands {
             throw ExtensionRequest.invalid("payload has at most " + PAYLOAD_BYTES_MAX + " bytes as JSON");
         }
         BuiltInJobType.validatePayload(type.id(), payload);
+        boolean skipsOverlap = request.choice(
+                        OVERLAP, before.overlap(), List.of(JobSchedule.OVERLAP_ALLOW, JobSchedule.OVERLAP_SKIP))
+                .equals(JobSchedule.OVERLAP_SKIP);
         return new JobSchedule(
                 before.id(),
                 before.type(),
@@ -198,11 +201,10 @@ final class JobScheduleCommands {
                 request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
                 (int) request.integer(MISSED_MAX, before.missedMax()),
                 request.integer(LATE_MS_MAX, before.lateMsMax()),
-                request.choice(OVERLAP, before.overlap(), List.of(JobSchedule.OVERLAP_ALLOW, JobSchedule.OVERLAP_SKIP))
-                        .equals(JobSchedule.OVERLAP_SKIP),
+                skipsOverlap,
                 paused,
                 before.createdMs(),
-                before.position());
+                skipsOverlap ? before.position() : before.position().untracked());
     }
 
     private JobSchedule save(JobStore.Contents contents, JobSchedule before, JobSchedule requested) {

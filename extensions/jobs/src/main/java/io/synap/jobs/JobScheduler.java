@@ -38,6 +38,12 @@ final class JobScheduler {
     /** The ticks that a schedule publishes before the other schedules get their turn. */
     private static final int TICKS_PER_TURN_MAX = 100;
 
+    /** The statuses in which open jobs are searched. {@code failed} repeats, because a job can fail meanwhile. */
+    private static final List<String> SEARCHED_STATUSES = List.of("waiting", "failed", "running", "failed", "dead");
+
+    private static final int SEARCHED_PAGES_MAX = 10;
+    private static final int SEARCHED_PAGE_RUNS = 1000;
+
     private final SynapClient client;
     private final Clock clock;
     private final JobStore store;
@@ -152,7 +158,8 @@ final class JobScheduler {
                 before.lastTickMs(),
                 missedUntil > before.afterMs() ? missedUntil : before.lastMissedMs(),
                 skippedUntil > missedUntil ? skippedUntil : before.lastSkippedMs(),
-                open.ids());
+                open.ids(),
+                /* tracksOpenJobs= */ schedule.skipsOverlap());
         JobSchedule stored = schedule;
         int published = 0;
         do {
@@ -207,7 +214,10 @@ final class JobScheduler {
     private OpenJobs findOpenJobs(JobSchedule schedule) {
         List<String> dead = new ArrayList<>();
         List<String> unfinished = new ArrayList<>();
-        for (String id : schedule.knownJobIds()) {
+        List<String> found = schedule.position().tracksOpenJobs() ? List.of() : searchOpenJobs(schedule);
+        for (String id : Stream.concat(found.stream(), schedule.knownJobIds().stream())
+                .distinct()
+                .toList()) {
             Arguments lookup = Arguments.none().text("type", schedule.type()).text("id", id);
             String status = JobRun.find(client, lookup).map(JobRun::status).orElse("");
             if (JobRun.UNFINISHED.contains(status)) {
@@ -217,6 +227,24 @@ final class JobScheduler {
             }
         }
         return new OpenJobs(Stream.concat(dead.stream(), unfinished.stream()).toList(), !unfinished.isEmpty());
+    }
+
+    /** Searches the newest open jobs of the type for those of the schedule. Returns their ids, the newest last. */
+    private List<String> searchOpenJobs(JobSchedule schedule) {
+        List<String> ids = new ArrayList<>();
+        for (String status : SEARCHED_STATUSES) {
+            Arguments filter = Arguments.none().text("status", status);
+            JobRunScan scan = new JobRunScan(client, schedule.type(), filter, SEARCHED_PAGE_RUNS);
+            boolean hasMore = true;
+            for (int page = 0; hasMore && page < SEARCHED_PAGES_MAX && ids.size() < JobSchedule.OPEN_JOBS_MAX; page++) {
+                hasMore = scan.readNextPage(run -> {
+                    if (run.text("schedule").equals(schedule.id()) && ids.size() < JobSchedule.OPEN_JOBS_MAX) {
+                        ids.add(run.id());
+                    }
+                });
+            }
+        }
+        return ids.reversed();
     }
 
     /** Starts the schedule's job in addition to its ticks, and returns its run. */

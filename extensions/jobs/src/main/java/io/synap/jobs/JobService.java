@@ -58,7 +58,7 @@ public final class JobService implements ExtensionService {
         types = new JobTypeRegistry(store, builtInJobs);
         queues = new JobQueues(client, store, settings, featureLevel, this::onTypeChanged);
         dispatcher = new JobDispatcher(client, queues, new JobExecutor(client, types, builtInJobs, webhooks), settings);
-        runs = new JobRunListing(client, types, settings.historyMax());
+        runs = new JobRunListing(client, types, queues, settings.historyMax());
         JobScheduler scheduler = new JobScheduler(client, clock, settings, store, types, queues, builtInJobs);
         schedulerLoops = new PollingLoopGroup<>("scheduler", scheduler::publishDue);
         builtInJobs.add(BuiltInJobType.CLEANUP_LOGS, this::setHistoryRetention);
@@ -140,10 +140,16 @@ public final class JobService implements ExtensionService {
 
     private Object setHistoryRetention(JsonNode payload) {
         int days = payload.path(BuiltInJobType.DAYS).asInt(HISTORY_DAYS_DEFAULT);
-        for (JobType each : types.stored()) {
+        List<JobType> stored = types.stored();
+        List<JobType> available =
+                stored.stream().filter(queues.checkAvailability(stored)).toList();
+        for (JobType each : available) {
             var _ = withType(each.id(), type -> queues.setHistoryRetention(type, Duration.ofDays(days)));
         }
-        return Map.of("history_days", days);
+        int unavailable = stored.size() - available.size();
+        return unavailable == 0
+                ? Map.of("history_days", days)
+                : Map.of("history_days", days, "unavailable_types", unavailable);
     }
 
     /** Applies an action to a type while it cannot be changed or deleted. Returns whether it exists. */

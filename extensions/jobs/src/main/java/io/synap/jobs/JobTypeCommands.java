@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
 final class JobTypeCommands {
@@ -208,10 +209,14 @@ final class JobTypeCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
+        List<JobType> readable = types.all().stream()
+                .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue()))
+                .toList();
+        Predicate<JobType> isAvailable = queues.checkAvailability(readable);
         return FIELDS.query(
                 request,
-                types.all().stream().filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue())),
-                this::toJson);
+                readable.stream(),
+                type -> isAvailable.test(type) ? toJson(type) : JobReplyFieldFilter.compact(definitionOf(type)));
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -229,10 +234,9 @@ final class JobTypeCommands {
         return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
     }
 
-    private ObjectNode toJson(JobType type) {
-        Value stats = queues.stats(type).orElse(NO_QUEUE);
-        Value settings = stats.get("settings");
-        ObjectNode json = SnakeCaseJson.object()
+    /** The fields that the job store has. */
+    private static ObjectNode definitionOf(JobType type) {
+        return SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())
@@ -243,10 +247,16 @@ final class JobTypeCommands {
                 .put("timeout_ms", type.timeoutMs())
                 .put(
                         "concurrency",
-                        type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null);
+                        type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
+                .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()));
+    }
+
+    private ObjectNode toJson(JobType type) {
+        Value stats = queues.stats(type).orElse(NO_QUEUE);
+        Value settings = stats.get("settings");
+        ObjectNode json = definitionOf(type);
         QUEUE_SETTINGS.forEach(field -> json.put(field.name(), number(settings, field.name())));
-        return JobReplyFieldFilter.compact(json.put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
-                .put("paused", settings.get("paused").flag())
+        return JobReplyFieldFilter.compact(json.put("paused", settings.get("paused").flag())
                 .put("waiting", number(stats, "depth") - number(stats, "in_flight"))
                 .put("running", number(stats, "in_flight"))
                 .put("completed", number(stats, "acked"))

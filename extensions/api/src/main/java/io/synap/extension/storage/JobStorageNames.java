@@ -1,5 +1,6 @@
 package io.synap.extension.storage;
 
+import io.synap.extension.command.ResourceIds;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Instant;
@@ -30,7 +31,6 @@ public final class JobStorageNames {
     public static final String WEBHOOK = "webhook";
 
     private static final String MESSAGE_INFIX = ":message:";
-    private static final int IDENTIFIER_CHARS_MAX = 64;
     private static final int MESSAGE_ID_DIGITS_MAX = 18;
 
     private JobStorageNames() {}
@@ -61,10 +61,10 @@ public final class JobStorageNames {
 
     public static boolean isType(String name) {
         if (!hasHashTag(name)) {
-            return isIdentifier(name);
+            return ResourceIds.isId(name);
         }
         int tagEnd = name.indexOf('}');
-        return isIdentifier(name, 1, tagEnd) && isIdentifier(name, tagEnd + 1, name.length());
+        return ResourceIds.isId(name, 1, tagEnd) && ResourceIds.isId(name, tagEnd + 1, name.length());
     }
 
     /**
@@ -84,21 +84,7 @@ public final class JobStorageNames {
 
     /** Whether the text can be the key of a job or the id of a schedule. */
     public static boolean isIdentifier(String text) {
-        return isIdentifier(text, 0, text.length());
-    }
-
-    private static boolean isIdentifier(String text, int from, int to) {
-        if (to <= from || to - from > IDENTIFIER_CHARS_MAX) {
-            return false;
-        }
-        for (int i = from; i < to; i++) {
-            char c = text.charAt(i);
-            boolean isLetterOrDigit = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-            if (!isLetterOrDigit && (i == from || (c != '.' && c != '_' && c != '-'))) {
-                return false;
-            }
-        }
-        return true;
+        return ResourceIds.isId(text);
     }
 
     /** The id of the job of a schedule's tick. It names its type only if the queue is outside the shard of {@link #ROOM}. */

@@ -110,7 +110,9 @@ public final class JobTypeDescriptors {
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the statistics of their queues.")
             .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), ExtensionCommandFields.LIST_OPTIONS)
-            .returns(pageOf(JOB_TYPE_TYPE, "The types."))
+            .returns(pageOf(
+                    JOB_TYPE_TYPE.requiringOnly(TYPE, HANDLER, QUEUE, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS),
+                    "The types. One whose shard group is unavailable has no statistics and no limits."))
             .route(CommandRoute.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
@@ -131,7 +133,7 @@ public final class JobTypeDescriptors {
             .takes(filters(RUN_FILTERS), ExtensionCommandFields.LIST_OPTIONS)
             .returns(
                     pageOf(JobRunFields.JOB_RUN_TYPE, "The runs."),
-                    optional(flag("truncated", "Present if only the newest jobs of a type were searched.")))
+                    optional(flag("truncated", "Present if not all jobs of a type could be searched.")))
             .route(CommandRoute.get("/api/v1/jobs/runs"));
 
     private JobTypeDescriptors() {}

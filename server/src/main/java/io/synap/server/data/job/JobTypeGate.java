@@ -13,6 +13,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.RemoteCommandClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.ClientIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,11 +51,16 @@ final class JobTypeGate {
      * Returns the queue if it is ready, and otherwise suspends the handler, which must not have changed anything. The
      * caller's transaction holds the queue's shard.
      *
-     * @throws SynapException JOB_NOT_FOUND if there is no such type; FEATURE_NOT_READY if the wait takes too long
+     * @throws SynapException JOB_NOT_FOUND if there is no such type; FEATURE_NOT_READY if the wait takes too long;
+     *     QUEUE_NOT_FOUND for the server's own client, which can hold the lock that the repair of a missing queue needs
      */
     Queue requireReady(String type, @Nullable Queue queue) {
         if (queue != null && JobHandler.of(queue) != JobHandler.NONE) {
             return queue;
+        }
+        if (queue == null && executor.currentReply().identity().equals(ClientIdentity.SERVER)) {
+            throw new SynapException(
+                    ErrorCode.QUEUE_NOT_FOUND, "the queue of the job type '" + type + "' was deleted; retry later");
         }
         TypeCheck last = executor.suspendedWorkResult(TypeCheck.class);
         boolean wasChecked = last != null && last.type().equals(type);

@@ -41,8 +41,13 @@ public final class JobQueueFixture {
 
     /** Creates a second job service on the server's data, which is not started. */
     static JobService newService(LogServerFixture server, Clock clock, HttpAndMailTransport transport) {
+        return newService(server, server.component(SynapClient.class), clock, transport);
+    }
+
+    static JobService newService(
+            LogServerFixture server, SynapClient client, Clock clock, HttpAndMailTransport transport) {
         List<Object> components = List.of(
-                server.component(SynapClient.class),
+                client,
                 server.component(JobSettings.class),
                 server.component(ExtensionFeatureLevel.class),
                 new BuiltInJobs(),

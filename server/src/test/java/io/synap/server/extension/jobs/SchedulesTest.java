@@ -154,6 +154,27 @@ class SchedulesTest {
                 .contains("job.completed"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"allow,2", "skip,1"})
+    void jobThatWasStartedWhileOverlapsWereAllowedCausesASkip(String firstOverlap, int ticksBefore) {
+        create("'cron':'* * * * * *','overlap':'" + firstOverlap + "'");
+        for (int i = 0; i < ticksBefore; i++) {
+            pass(Duration.ofSeconds(1));
+            jobs.queues.ack(jobs.receive());
+        }
+        create("'cron':'* * * * * *','overlap':'allow','upsert':true");
+        String unfinished = jobs.post(schedule + "/run", "").ok().path("id").asText();
+        String unrelated = jobs.run("{}");
+
+        create("'cron':'* * * * * *','overlap':'skip','upsert':true");
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).containsExactly(unfinished, unrelated);
+
+        jobs.queues.ack(jobs.receive());
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).containsExactly(unrelated, ticks(ticksBefore + 2L).getFirst());
+    }
+
     @Test
     void redrivenJobOfAnEarlierTickCausesASkip() {
         create("'cron':'* * * * * *','overlap':'skip'");

@@ -50,7 +50,23 @@ class TaggedScheduleClusterTest {
             assertThat(awaitTickAfter(cluster, member, "near", outageMillis + 5000)
                             .has("last_missed_ms"))
                     .isFalse();
+            listsAndCleanupOmitTheUnavailableType(cluster, member);
         }
+    }
+
+    private static void listsAndCleanupOmitTheUnavailableType(ThreeVoterCluster cluster, String member) {
+        JsonNode types = cluster.call(member, "jobs.list", "{'handler':'worker'}");
+        assertThat(types.findValuesAsText("type")).containsExactlyInAnyOrder("mail", "{far}mail");
+        assertThat(types.findParents("waiting"))
+                .extracting(type -> type.path("type").asText())
+                .containsExactly("mail");
+
+        JsonNode runs = cluster.call(member, "jobs.list_runs", "{}");
+        assertThat(runs.findValuesAsText("type")).containsOnly("mail");
+        assertThat(runs.path("truncated").asBoolean()).isTrue();
+
+        JsonNode cleanup = cluster.call(member, "jobs.run", "{'type':'CLEANUP_LOGS','wait_ms':20000}");
+        assertThat(cleanup.at("/result/unavailable_types").asInt()).isEqualTo(1);
     }
 
     private static JsonNode awaitTickAfter(ThreeVoterCluster cluster, String member, String id, long millis) {
