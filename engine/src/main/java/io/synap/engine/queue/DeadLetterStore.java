@@ -39,7 +39,7 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         return byId.seek(id, 0, found) && found.major == id ? letters.get(found.payload) : 0;
     }
 
-    /** The dead letter of this key with the highest message id; 0 if there is none. */
+    /** The dead letter that holds this key; 0 if there is none. */
     long findByKey(long key, int length) {
         return keys == null ? 0 : keys.newest(key, length);
     }
@@ -65,6 +65,17 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         insert(message);
     }
 
+    /** Takes the key from a stored dead letter. */
+    void markOutdated(long message) {
+        // The removal lets a running snapshot copy the unchanged block.
+        remove(message);
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> QueueMessageBlock.setOutdated(message, /* on= */ false));
+        }
+        QueueMessageBlock.setOutdated(message, /* on= */ true);
+        insert(message);
+    }
+
     private void insert(long message) {
         if (memory.journal.isOpen()) {
             memory.journal.add(() -> remove(message));
@@ -76,7 +87,7 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
     private void addToIndexes(long message) {
         long number = QueueMessageBlock.deadLetterNumber(message);
         byteCounter.insert(byId, QueueMessageBlock.id(message), 0, number);
-        if (QueueMessageExtensionSection.hasKey(message)) {
+        if (QueueMessageBlock.holdsKey(message)) {
             ownKeys().add(message, number);
         }
     }
@@ -102,7 +113,7 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         }
         byteCounter.remove(letters, QueueMessageBlock.deadLetterNumber(message));
         byteCounter.remove(byId, QueueMessageBlock.id(message), 0);
-        if (QueueMessageExtensionSection.hasKey(message)) {
+        if (QueueMessageBlock.holdsKey(message)) {
             ownKeys().remove(message, QueueMessageBlock.deadLetterNumber(message));
         }
         byteCounter.add(-QueueMessageBlock.bytes(message));

@@ -156,7 +156,11 @@ final class DeliveryFailureHandler {
             freeDeadLetter(queue, deadLetter);
             return;
         }
+        boolean isOutdated = hasKey && queue.hasLiveMessageFor(deadLetter);
         queue.ownDeadLetters().add(deadLetter, queue.nextDeadLetterNumber++);
+        if (isOutdated) {
+            queue.deadLetters.markOutdated(deadLetter);
+        }
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
         }
@@ -199,6 +203,9 @@ final class DeliveryFailureHandler {
             QueueMessageBlock.setTtlDeadline(message, Long.MAX_VALUE);
         }
         queue.increment(QueueCounter.REDRIVEN, 1);
+        if (QueueMessageExtensionSection.hasKey(message)) {
+            queue.claimKey(QueueMessageExtensionSection.key(message), QueueMessageExtensionSection.keyLength(message));
+        }
         queue.backlog.add(message, 0, now);
     }
 
@@ -213,7 +220,7 @@ final class DeliveryFailureHandler {
                 break;
             }
             long deadLetter = queue.deadLetters.get(number);
-            if (redrive.matches(deadLetter) && !queue.hasLiveMessageFor(deadLetter)) {
+            if (redrive.matches(deadLetter) && !QueueMessageBlock.isOutdated(deadLetter)) {
                 if (queue.isFull()) {
                     redrive.postpone(number, now);
                     break;

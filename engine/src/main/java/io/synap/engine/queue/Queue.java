@@ -445,8 +445,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /**
-     * The newest live message of a message key. Without one, its dead letter or outcome with the highest message id; 0
-     * if there is none. It may be a copy, as with {@link #find}.
+     * The newest live message of a message key. Without one, the dead letter or outcome of the message that ended last;
+     * 0 if that left none. It may be a copy, as with {@link #find}.
      */
     public long findByKey(long key, int length) {
         long message = backlog.findByKey(key, length);
@@ -454,10 +454,31 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             return message;
         }
         long letter = deadLetters.findByKey(key, length);
+        return letter != 0 ? letter : outcomes.findByKey(key, length);
+    }
+
+    /** Takes a key from its dead letter or outcome, because a message with that key enters the backlog. */
+    void claimKey(long key, int length) {
+        long letter = deadLetters.findByKey(key, length);
+        if (letter != 0) {
+            deadLetters.markOutdated(letter);
+        }
         long outcome = outcomes.findByKey(key, length);
-        return letter == 0 || (outcome != 0 && QueueMessageBlock.id(outcome) > QueueMessageBlock.id(letter))
-                ? outcome
-                : letter;
+        if (outcome != 0) {
+            outcomes.markOutdated(outcome);
+        }
+    }
+
+    /** Whether the key of a message that is ending belongs to another message, live or ended. */
+    boolean isKeyHeldByAnother(long ended) {
+        long id = QueueMessageBlock.id(ended);
+        long letter = deadLetters.find(id);
+        if (letter != 0 && QueueMessageBlock.isOutdated(letter)) {
+            return true;
+        }
+        long live = backlog.findByKey(
+                QueueMessageExtensionSection.key(ended), QueueMessageExtensionSection.keyLength(ended));
+        return live != 0 && (QueueMessageBlock.id(live) != id || QueueMessageBlock.awaitsPredecessor(live));
     }
 
     /** The LEASED message of a message key, even if a successor waits for it; 0 if there is none. */

@@ -243,8 +243,8 @@ final class QueueAckExecutor {
         }
         boolean leaseValid = QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && (delivery == 0 || delivery == QueueMessageBlock.deliveryNumber(message));
-        if (QueueMessageBlock.isCancelledLease(message)) {
-            cancelledLease = leaseValid ? message : 0;
+        if (leaseValid && QueueMessageBlock.isCancelledLease(message)) {
+            cancelledLease = message;
             error = ErrorCode.MESSAGE_NOT_FOUND;
             return 0;
         }

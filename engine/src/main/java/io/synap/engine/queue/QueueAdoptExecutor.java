@@ -56,7 +56,7 @@ final class QueueAdoptExecutor {
         } else {
             long block = QueueMessageBlockFactory.storedOutcome(queue, id, deliveries, publishedMillis, fields, body);
             QueueMessageBlock.setOutcome(block, status, endedMillis);
-            QueueMessageTerminator.store(queue, block);
+            QueueMessageTerminator.storeWithinLimits(queue, block);
             report(outcome, null, id);
         }
     }

@@ -74,7 +74,9 @@ final class QueueDigest {
         if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
             // Use the consumer's name, because its number may differ between replicas.
             digest = KeyHash.mix(digest, queue.consumerOf(message));
-        } else if (QueueMessageBlock.isOutcome(message)) {
+        } else if (QueueMessageBlock.state(message) == QueueMessageState.DEAD
+                && QueueMessageBlock.secondStateWord(message) != 0) {
+            // The word is 0 in a dead letter that is not outdated.
             digest = KeyHash.mix(digest, QueueMessageBlock.secondStateWord(message));
         }
         long sections = message + QueueMessageBlock.HEADER_BYTES;

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *          time. LEASED: the lease deadline. DEAD: the number of the dead letter or outcome. With AT_TAIL:
  *          the id that it follows. With only OUT_OF_ORDER: when it became ready
  * 36  i64  second state word. READY: see {@link ReadyMessageLinks}. LEASED: the consumer's number.
- *          With AT_TAIL: its requeue number. An outcome: the time of the end, times 256, plus the status
+ *          With AT_TAIL: its requeue number. An outcome: the time of the end, times 256, plus the status.
+ *          An outcome or a dead letter adds 128 if it is {@linkplain #isOutdated outdated}
  * 44  i64  TTL deadline, only with HAS_TTL
  *     u16  length, and the ordering key, only with HAS_KEY
  *     u32  length, and the headers, only with HAS_HEADERS
@@ -92,6 +93,9 @@ public final class QueueMessageBlock {
     private static final int STATE_MASK = 7;
     private static final int VARIANT = 8;
 
+    private static final int STATUS_MASK = 0x7f;
+    private static final long OUTDATED = 0x80;
+
     private static final int DELIVERY_BITS = 20;
     private static final int DELIVERIES_MASK = (1 << DELIVERY_BITS) - 1;
     private static final long LOWER_ID_MASK = (1L << 48) - 1;
@@ -140,7 +144,7 @@ public final class QueueMessageBlock {
 
     /** Returns how the message has ended, or null unless the block is an outcome. */
     public static @Nullable QueueOutcomeStatus outcomeStatus(long block) {
-        return isOutcome(block) ? QueueOutcomeStatus.ofCode((int) secondStateWord(block) & 0xff) : null;
+        return isOutcome(block) ? QueueOutcomeStatus.ofCode((int) secondStateWord(block) & STATUS_MASK) : null;
     }
 
     /** The number by which the stored outcomes of a queue are ordered. */
@@ -361,6 +365,20 @@ public final class QueueMessageBlock {
         setVariant(block, /* on= */ true);
         setFirstStateWord(block, 0);
         setSecondStateWord(block, endedMillis << Byte.SIZE | status.code());
+    }
+
+    /** Whether a dead letter or an outcome has lost its key to another message. It is then found only by its id. */
+    static boolean isOutdated(long ended) {
+        return (secondStateWord(ended) & OUTDATED) != 0;
+    }
+
+    static void setOutdated(long ended, boolean on) {
+        setSecondStateWord(ended, on ? secondStateWord(ended) | OUTDATED : secondStateWord(ended) & ~OUTDATED);
+    }
+
+    /** Whether a dead letter or an outcome is found by its key. */
+    static boolean holdsKey(long ended) {
+        return QueueMessageExtensionSection.hasKey(ended) && !isOutdated(ended);
     }
 
     /** Sets both counts of deliveries. */

@@ -76,8 +76,14 @@ final class QueueMessageTerminator {
         store(queue, outcome);
     }
 
+    /** Stores the outcome of a message that is ending. */
+    private static void store(Queue queue, long outcome) {
+        QueueMessageBlock.setOutdated(outcome, queue.isKeyHeldByAnother(outcome));
+        storeWithinLimits(queue, outcome);
+    }
+
     /** Stores an outcome, or frees it if it alone exceeds a limit of the queue. */
-    static void store(Queue queue, long outcome) {
+    static void storeWithinLimits(Queue queue, long outcome) {
         long bytesMax = queue.setting(QueueSetting.OUTCOME_BYTES_MAX);
         if (queue.setting(QueueSetting.OUTCOMES_MAX) == 0
                 || (bytesMax > 0 && QueueMessageBlock.bytes(outcome) > bytesMax)) {

@@ -32,9 +32,24 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
         byId = new OrderedIndex(memory.nodes);
     }
 
-    /** The outcome of this key with the highest message id; 0 if there is none. */
+    /** The outcome that holds this key; 0 if there is none. */
     long findByKey(long key, int length) {
         return keys.newest(key, length);
+    }
+
+    /** Takes the key from a stored outcome. */
+    void markOutdated(long outcome) {
+        if (memory.journal.isOpen()) {
+            memory.journal.add(() -> setOutdated(outcome, /* on= */ false));
+        }
+        setOutdated(outcome, /* on= */ true);
+    }
+
+    private void setOutdated(long outcome, boolean on) {
+        // The removal lets a running snapshot copy the unchanged block.
+        remove(outcome);
+        QueueMessageBlock.setOutdated(outcome, on);
+        insert(outcome);
     }
 
     /** The outcome of the message with this id; 0 if there is none. */
@@ -61,7 +76,9 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
             throw new IllegalStateException("an outcome has no number, or occurs twice");
         }
         byteCounter.put(blocks, number, outcome);
-        keys.add(outcome, number);
+        if (QueueMessageBlock.holdsKey(outcome)) {
+            keys.add(outcome, number);
+        }
         byteCounter.insert(byId, QueueMessageBlock.id(outcome), number, 0);
         countBytes(QueueMessageBlock.bytes(outcome));
     }
@@ -100,7 +117,9 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
     private void remove(long outcome) {
         long number = QueueMessageBlock.outcomeNumber(outcome);
         byteCounter.remove(blocks, number);
-        keys.remove(outcome, number);
+        if (QueueMessageBlock.holdsKey(outcome)) {
+            keys.remove(outcome, number);
+        }
         byteCounter.remove(byId, QueueMessageBlock.id(outcome), number);
         countBytes(-QueueMessageBlock.bytes(outcome));
     }

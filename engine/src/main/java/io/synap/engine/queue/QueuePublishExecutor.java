@@ -179,6 +179,9 @@ final class QueuePublishExecutor {
                     .add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
         queue.increment(QueueCounter.PUBLISHED, 1);
+        if (newMessage.extension.keyLength > 0) {
+            queue.claimKey(newMessage.extension.key, newMessage.extension.keyLength);
+        }
         // A waiting message of the key has been removed by now, so any other one is leased.
         boolean isSuccessor = newMessage.replaces()
                 && queue.backlog.findByKey(newMessage.extension.key, newMessage.extension.keyLength) != 0;

@@ -186,8 +186,8 @@ final class KeyedQueueRollbackTest {
     private static void checkKeys(Queue queue) {
         List<Block> blocks = new ArrayList<>();
         var _ = queue.scanMessagesBackward(0, 1_000, block -> blocks.add(Block.of(block)));
-        var _ = queue.scanDeadLettersBackward(0, 1_000, block -> blocks.add(Block.of(block)));
-        var _ = queue.scanOutcomes(0, 1_000, block -> blocks.add(Block.of(block)));
+        var _ = queue.scanDeadLettersBackward(0, 1_000, block -> addUnlessOutdated(blocks, block));
+        var _ = queue.scanOutcomes(0, 1_000, block -> addUnlessOutdated(blocks, block));
         for (int i = 0; i < KEYS; i++) {
             String key = "k" + i;
             List<Block> ofKey = blocks.stream()
@@ -203,6 +203,15 @@ final class KeyedQueueRollbackTest {
                             block.isSuccessor() ? "successor" : block.state().name())
                     .collect(Collectors.joining(" "));
             assertThat(live).isIn("", "READY", "DELAYED", "WAITING", "LEASED", "successor LEASED");
+            if (ofKey.stream().anyMatch(Block::hasEnded)) {
+                assertThat(ofKey).hasSize(1);
+            }
+        }
+    }
+
+    private static void addUnlessOutdated(List<Block> blocks, long ended) {
+        if (!QueueMessageBlock.isOutdated(ended)) {
+            blocks.add(Block.of(ended));
         }
     }
 

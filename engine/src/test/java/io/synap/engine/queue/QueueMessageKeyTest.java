@@ -110,7 +110,7 @@ final class QueueMessageKeyTest {
         assertThat(jobs.events).containsExactly("a#1 CANCELLED", "lease cancelled 1");
         assertThat(jobs.cancel(1)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
         assertThat(store.extend(receipt, 1_000)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
-        assertThat(store.ack(new Receipt(1, 9))).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
+        assertThat(store.ack(new Receipt(1, 9))).isEqualTo(ErrorCode.LEASE_LOST);
         assertThat(store.queue().find(1)).isZero();
         assertThat(jobs.receivePayloads()).isEmpty();
 

@@ -193,6 +193,7 @@ final class QueueReferenceModel {
             due = Math.min(due, seriesStart + message.extension().delayMillisMax());
         }
         item.awaitsPredecessor = findLive(item.key) != null;
+        claimKey(item);
         enter(item, due > now ? due : 0, now);
         fairness.hold(null);
         fairness.update(live.values());
@@ -273,11 +274,24 @@ final class QueueReferenceModel {
                 : -dedup.find(message.dedupId(), now);
     }
 
-    /** The newest live message of a key, or else its newest dead letter or outcome. */
+    /** The newest live message of a key, or else the dead letter or outcome that holds the key. */
     @Nullable
     ReferenceModelMessage findByKey(Bytes key) {
         ReferenceModelMessage message = findLive(key);
-        return message != null ? message : newest(Stream.concat(letters.values().stream(), outcomes.all.stream()), key);
+        return message != null ? message : newest(endedMessages().filter(item -> !item.isOutdated), key);
+    }
+
+    private Stream<ReferenceModelMessage> endedMessages() {
+        return Stream.concat(letters.values().stream(), outcomes.all.stream());
+    }
+
+    private void claimKey(ReferenceModelMessage item) {
+        endedMessages().forEach(other -> other.isOutdated |= other.hasKey() && other.key.equals(item.key));
+        item.isOutdated = false;
+    }
+
+    private boolean hasOtherLiveMessage(ReferenceModelMessage item) {
+        return newest(live.values().stream().filter(other -> other.id != item.id), item.key) != null;
     }
 
     private @Nullable ReferenceModelMessage findLive(Bytes key) {
@@ -349,6 +363,7 @@ final class QueueReferenceModel {
             ReferenceModelMessage outcome = item.toOutcome(status, result, now);
             events.add("ended " + QueueMessageDescription.of(outcome));
             outcomes.add(outcome);
+            outcome.isOutdated = item.isOutdated || hasOtherLiveMessage(item);
         }
     }
 
@@ -504,7 +519,9 @@ final class QueueReferenceModel {
             action.accept(item);
             report(null, receipt.id());
         } else {
-            report(item == null ? ErrorCode.MESSAGE_NOT_FOUND : ErrorCode.LEASE_LOST, receipt.id());
+            ReferenceModelMessage stored = item != null ? item : live.get(receipt.id());
+            boolean isLost = stored != null && !holdsLease(receipt, stored);
+            report(isLost ? ErrorCode.LEASE_LOST : ErrorCode.MESSAGE_NOT_FOUND, receipt.id());
         }
     }
 
@@ -575,6 +592,7 @@ final class QueueReferenceModel {
         told(item, error);
         item.state = QueueMessageState.DEAD;
         item.awaitsPredecessor = false;
+        item.isOutdated = hasOtherLiveMessage(item);
         item.reason = reason;
         item.ended = now;
         if (item.hasKey()) {
@@ -609,6 +627,7 @@ final class QueueReferenceModel {
         }
         ReferenceModelMessage item = letter.getValue();
         letters.remove(letter.getKey());
+        claimKey(item);
         told(item, Bytes.EMPTY);
         item.count = 0;
         item.lost = 0;

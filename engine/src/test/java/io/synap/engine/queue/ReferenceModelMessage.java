@@ -56,6 +56,9 @@ final class ReferenceModelMessage {
     boolean awaitsPredecessor;
     boolean isCancelledLease;
 
+    /** Whether a dead letter or an outcome has lost its key to another message. */
+    boolean isOutdated;
+
     /** Null unless it is an outcome. */
     @Nullable
     QueueOutcomeStatus status;
