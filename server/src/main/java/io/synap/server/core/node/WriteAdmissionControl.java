@@ -58,6 +58,9 @@ final class WriteAdmissionControl {
      */
     private static final int SMALL_REPORT_BYTES_MAX = 16 << 10;
 
+    /** An ack of this size, with its annotation and result, may use the disk space that is reserved for removals. */
+    private static final int SMALL_ACK_BYTES_MAX = 512;
+
     /**
      * The maximum number of eviction rounds for a batch. A round can evict a key that the batch replaces, which
      * increases the batch's growth.
@@ -200,9 +203,24 @@ final class WriteAdmissionControl {
         }
     }
 
+    /** Checks the disk space for an annotation or a result, which are stored even while the memory is full. */
+    private void requireDiskSpaceIfReporting(long operation) {
+        boolean isReport = switch (EncodedOperation.type(operation)) {
+            case OperationType.QUEUE_EXTEND -> isExtended(operation);
+            case OperationType.QUEUE_ACK ->
+                isExtended(operation) && EncodedOperation.valueLength(operation) > SMALL_ACK_BYTES_MAX;
+            default -> false;
+        };
+        if (isReport && !hadDiskSpaceAtFirstWrite()) {
+            requireDiskSpace();
+            checkDiskAndCharge(0, EncodedOperation.length(operation));
+        }
+    }
+
     void admit(long operation, ShardAccessor access) {
         long neededBytes = bytesToAdmit(operation, access);
         if (neededBytes == 0) {
+            requireDiskSpaceIfReporting(operation);
             admitRemoval();
             return;
         }
@@ -243,6 +261,7 @@ final class WriteAdmissionControl {
         long neededBytes = 0;
         boolean isKeyWrite = true;
         for (int i = 0; i < batch.count(); i++) {
+            requireDiskSpaceIfReporting(batch.operation(i));
             neededBytes += bytesToAdmit(batch.operation(i), access);
             isKeyWrite &= isKeyOperation(batch.operation(i));
             node.history().admitAppend(batch.operation(i), access);

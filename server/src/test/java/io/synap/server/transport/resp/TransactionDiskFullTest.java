@@ -4,6 +4,11 @@ import static io.synap.server.transport.resp.MultiExecTransactionTest.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.Receipt;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
@@ -13,6 +18,9 @@ import io.synap.replication.log.WalOptions;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.ShardAccessor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
@@ -83,6 +91,31 @@ final class TransactionDiskFullTest {
         client.close();
         Objects.requireNonNull(persistence).close();
         server.close();
+    }
+
+    @Test
+    void annotationsAndLargeResultsDoNotUseTheSpaceForRemovals() {
+        server.node().featureLevel().confirm(FeatureLevel.MAX);
+        Bytes queue = Bytes.utf8("missing");
+        Receipt receipt = new Receipt(1, 1);
+        Bytes small = Bytes.utf8("small");
+        assertThat(List.of(
+                        errorOf(new QueueOperation.Annotate(queue, receipt, small, Bytes.EMPTY)),
+                        errorOf(new QueueOperation.Complete(queue, receipt, small, Bytes.of(new byte[2_000]))),
+                        errorOf(new QueueOperation.Complete(queue, receipt, small, small))))
+                .containsExactly(ErrorCode.DISK_FULL, ErrorCode.DISK_FULL, ErrorCode.QUEUE_NOT_FOUND);
+    }
+
+    private ErrorCode errorOf(QueueOperation operation) {
+        OperationBatch batch = new OperationBatch();
+        batch.add(operation);
+        ShardAccessor access = server.node().newAccessor();
+        try {
+            return Objects.requireNonNull(
+                    access.write(batch.operation(0), ShardAccessor.noSink()).rejection());
+        } catch (SynapException e) {
+            return e.code();
+        }
     }
 
     @Test
