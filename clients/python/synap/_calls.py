@@ -289,7 +289,8 @@ class Calls:
             return is_alone or is_last_report or call.name in READS or call.name in ("group.heartbeat", "group.join")
         if call.in_doubt or call.name.startswith("subscription."):
             return error.retry_is_safe and error.code != "HOOK_FAILED"
-        return error.code in _TEMPORARY
+        # Job commands pause briefly during an upgrade. Other commands can lack their feature level for long.
+        return error.code in _TEMPORARY or (error.code == "FEATURE_NOT_READY" and call.name.startswith("jobs."))
 
     def is_behind_window(self, call: Call) -> bool:
         return call.id in self._unsent and self._session.is_full

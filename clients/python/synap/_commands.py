@@ -19,7 +19,7 @@ NUMBERED = _names(
     queue="ack extend mpublish nack publish reject",
     stream="ack extend mpublish nack publish reject",
     group="commit",
-    jobs="report run",
+    jobs="cancel report run",
     hash="del expire expireat incrby incrbyfloat mset persist pexpire pexpireat set setnx",
     list="""blpop bmove brpop insert linsert lpop lpush lpushx lrem lset ltrim move rem rpop rpoplpush rpush rpushx set
         trim""",
@@ -77,7 +77,6 @@ READS = {"info"} | _names(
 
 IDEMPOTENT = _names(
     group="heartbeat join",
-    jobs="cancel",
     queue="create pause redrivestop resume",
     stream="get_or_create group_create redrive_stop",
 )

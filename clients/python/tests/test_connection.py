@@ -125,6 +125,17 @@ class CallTest(ClientTest):
         calls.release_due()
         self.assertEqual([json.loads(each)["number"] for each in iter(calls.next_message, None)], [1, 2, 3])
 
+    def test_only_job_commands_are_retried_until_their_feature_is_ready(self) -> None:
+        calls = Calls(lambda: None, (0, 0), 1024)
+        start, publish = Call("jobs.run", {"type": "mail"}), Call("queue.publish", {"queue": self.name})
+        calls.add(start)
+        calls.add(publish)
+        self.assertEqual(len(list(iter(calls.next_message, None))), 2)
+        for call in (start, publish):
+            calls.answered({"request_id": call.id, "success": False, "code": "FEATURE_NOT_READY", "error": "wait"}, "")
+        calls.release_due()
+        self.assertEqual([json.loads(each)["command"] for each in iter(calls.next_message, None)], ["jobs.run"])
+
     def test_hook_that_refuses_a_retry_leaves_the_outcome_unknown(self) -> None:
         calls, call = Calls(lambda: None, BACKOFF, 1024), Call("stream.publish", {"room": self.name})
         calls.add(call)

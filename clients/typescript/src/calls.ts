@@ -64,6 +64,11 @@ const CANCEL_MS_MAX = 2_000;
 const REPEAT_MS_MAX = 9 * 60_000;
 const PASSING = /^(NOT_CONNECTED|STARTING|SHUTTING_DOWN|NO_LEADER|SHARD_MOVING|MOVED)$/;
 
+/** Job commands also pause briefly during an upgrade. Other commands can lack their feature level for long. */
+function isPassing(call: Call, { code }: SynapError): boolean {
+  return PASSING.test(code) || (code === 'FEATURE_NOT_READY' && call.command.startsWith('jobs.'));
+}
+
 /**
  * The outstanding calls. They are sent in order, and retried where that is safe.
  *
@@ -272,7 +277,7 @@ export class Calls implements LinkUser {
       this.#interrupted(call, error);
     } else if (call.doubt && /^(UNAUTHENTICATED|NO_PERMISSION|HOOK_REFUSED|HOOK_FAILED)$/.test(error.code)) {
       return this.#fail(call, { code: error.code, message: error.message });
-    } else if (PASSING.test(error.code) || (call.doubt && error.retryIsSafe)) {
+    } else if (isPassing(call, error) || (call.doubt && error.retryIsSafe)) {
       call.sent = false;
     } else {
       return call.finish(error);

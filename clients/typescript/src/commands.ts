@@ -5,7 +5,7 @@ export const NUMBERED = new RegExp(
     '|hash\\.(del|p?expire(at)?|incrby(float)?|m?set|setnx|persist)|set\\.(add|move|pop|rem|\\w+store)' +
     '|list\\.(b?[lr]pop|b?move|[lr]pushx?|rpoplpush|l?(insert|rem|set|trim))|bitmap\\.(bitfield|bitop|setbit)' +
     '|sortedset\\.(b?zpop(max|min)|zadd|zincrby|zrem\\w*|\\w+store)|geospatial\\.geoadd|hyperloglog\\.pf(add|merge)' +
-    '|redis\\.call|script\\.eval(sha)?|topic\\.publish|jobs\\.(run|report)|transaction\\.run)$',
+    '|redis\\.call|script\\.eval(sha)?|topic\\.publish|jobs\\.(run|report|cancel)|transaction\\.run)$',
 );
 
 /** Commands that change nothing. */
@@ -24,4 +24,4 @@ export const READS = new RegExp(
 
 /** Writes that leave the same state when they are repeated. */
 export const IDEMPOTENT =
-  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join)|jobs\.cancel)$/;
+  /^(queue\.(create|pause|resume|redrivestop)|stream\.(get_or_create|group_create|redrive_stop)|group\.(heartbeat|join))$/;

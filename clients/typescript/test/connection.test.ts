@@ -319,3 +319,16 @@ test('a write keeps its method in a browser, which hides redirects', async () =>
     expect(error).toMatchObject({ code: 'HTTP_ERROR', outcomeUnknown: true });
   }
 });
+
+test('only job commands are retried until their feature is ready', async () => {
+  let requests = 0;
+  const url = await serve((_, response) => {
+    const isReady = ++requests === 2;
+    const answer = isReady ? { success: true, payload: { id: 'mail:k' } } : { code: 'FEATURE_NOT_READY' };
+    response.writeHead(isReady ? 200 : 503, { 'content-type': 'application/json' }).end(JSON.stringify(answer));
+  });
+  const synap = client({ transport: 'http', url });
+  expect((await synap.jobs.run('mail')).id).toBe('mail:k');
+  expect((await failure(synap.queues.publish('mail', 1))).code).toBe('FEATURE_NOT_READY');
+  expect(requests).toBe(3);
+});

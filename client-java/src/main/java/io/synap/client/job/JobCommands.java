@@ -32,7 +32,7 @@ final class JobCommands {
     static final Command GET_RUN = Command.repeatable("jobs.get_run").withOwnWaitLimit();
     static final Command LIST_RUNS = Command.repeatable("jobs.list_runs");
     static final Command SCAN_RUNS = Command.repeatable("jobs.scan_runs");
-    static final Command CANCEL = Command.idempotent("jobs.cancel");
+    static final Command CANCEL = Command.inSession("jobs.cancel");
     static final Command REPORT = Command.inSession("jobs.report");
     static final Command CREATE_SCHEDULE = Command.once("jobs.create_schedule");
     static final Command GET_SCHEDULE = Command.repeatable("jobs.get_schedule");

@@ -186,7 +186,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                 && !clientCall.call.command().isOrdered()) {
             // A command that is not ordered is a read, so it is safe to retry after the leader was lost.
             owner.repeat(clientCall, reason);
-        } else if (clientCall != null && reason.is(ErrorCode.SHARD_MOVING) && clientCall.pinnedConnection == null) {
+        } else if (clientCall != null && isTemporary(clientCall, reason) && clientCall.pinnedConnection == null) {
             // The commands of subscriptions are pinned, and have their own retries.
             owner.repeat(clientCall, reason);
         } else if (clientCall != null) {
@@ -195,6 +195,13 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         } else if (id == 0) {
             throw new BadFrameException("the server refused a frame: " + reason.getMessage());
         }
+    }
+
+    /** Job commands also pause briefly during an upgrade. Other commands can lack their feature level for long. */
+    private static boolean isTemporary(OutboundClientCall clientCall, SynapClientException reason) {
+        return reason.is(ErrorCode.SHARD_MOVING)
+                || (reason.is(ErrorCode.FEATURE_NOT_READY)
+                        && clientCall.call.command().name().startsWith("jobs."));
     }
 
     /** Whether the outcome is unknown: a retry was refused, but the first attempt may have been executed. */

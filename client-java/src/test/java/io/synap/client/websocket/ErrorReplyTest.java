@@ -111,6 +111,21 @@ final class ErrorReplyTest {
     }
 
     @Test
+    void onlyJobCommandsAreRetriedUntilTheirFeatureIsReady() throws Exception {
+        Script upgrading = wire -> {
+            wire.fail(wire.performHandshake().next().id(), "FEATURE_NOT_READY");
+            wire.answer(wire.next().id());
+            wire.fail(wire.next().id(), "FEATURE_NOT_READY");
+            wire.ignoreAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(upgrading, HEALTHY);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            assertThat(result(call(client, Command.inSession("jobs.run")))).isEqualTo("done");
+            assertThat(failure(call(client, ONCE)).code()).isEqualTo("FEATURE_NOT_READY");
+        }
+    }
+
+    @Test
     void pinnedCallIsNeitherRetriedNorSentOnAnotherConnection() throws Exception {
         Script migrating = wire -> {
             wire.fail(wire.performHandshake().next().id(), "SHARD_MOVING");

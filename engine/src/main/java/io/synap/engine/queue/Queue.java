@@ -481,6 +481,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return stagedResults.blocks.get(QueueMessageBlock.id(message));
     }
 
+    /** The size that {@code outcome_bytes_max} limits. */
+    public long outcomeBytes() {
+        return outcomes.bytes();
+    }
+
     public long outcomeCount() {
         return outcomes.blocks.size();
     }

@@ -8,7 +8,7 @@ package io.synap.engine.queue;
  */
 public interface QueueListener {
     /**
-     * A message with a key was completed, cancelled or dead-lettered.
+     * A message with a key was completed, cancelled or dead-lettered. The removal of a dead letter is no further end.
      *
      * @param block its outcome or dead letter, which is readable during the call even if the queue does not keep it
      */

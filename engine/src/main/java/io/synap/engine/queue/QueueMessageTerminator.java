@@ -64,7 +64,15 @@ final class QueueMessageTerminator {
             QueueMessageExtensionFields fields = queue.memory.extensionFields;
             fields.copyFrom(message);
             long result = status == QueueOutcomeStatus.COMPLETED ? queue.stagedResultOf(message) : 0;
-            recordEnd(queue, QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result), status, now);
+            long outcome = QueueMessageBlockFactory.outcomeOf(queue.memory, message, fields, result);
+            if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
+                // Its end was reported when it became a dead letter.
+                queue.stagedResults.drop(outcome);
+                QueueMessageBlock.setOutcome(outcome, status, now);
+                store(queue, outcome);
+            } else {
+                recordEnd(queue, outcome, status, now);
+            }
         }
     }
 

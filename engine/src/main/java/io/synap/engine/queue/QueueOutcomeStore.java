@@ -115,6 +115,10 @@ final class QueueOutcomeStore implements QueueMemory.Reclaimable {
         return memory.tryRelocate(blocks, QueueMessageBlock.outcomeNumber(block), block);
     }
 
+    long bytes() {
+        return bytes;
+    }
+
     long usedBytes() {
         return byteCounter.bytes();
     }

@@ -347,7 +347,9 @@ final class QueueReferenceModel {
     private void recordOutcome(ReferenceModelMessage item, QueueOutcomeStatus status, Bytes result, long now) {
         if (item.hasKey()) {
             ReferenceModelMessage outcome = item.toOutcome(status, result, now);
-            events.add("ended " + QueueMessageDescription.of(outcome));
+            if (item.state != QueueMessageState.DEAD) {
+                events.add("ended " + QueueMessageDescription.of(outcome));
+            }
             outcomes.add(outcome);
         }
     }

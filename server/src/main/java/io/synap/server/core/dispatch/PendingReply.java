@@ -130,6 +130,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether {@link #stopWait} was called, and the request has failed. */
     boolean isWaitAborted;
 
+    /** Whether the awaited result is written only while the reply memory is not low. */
+    boolean awaitsLargeResult;
+
     /** The client context that is sent with hook calls; null until a hook needs it. It ends with this reply. */
     private @Nullable HookSession hookSession;
 
@@ -585,6 +588,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The transport's budget for replies that clients have not read yet; null for a transport without sockets. */
     protected @Nullable ConnectionBufferBudget unreadReplyBudget() {
         return null;
+    }
+
+    /** Declares that the result of the awaited work is large, before that work completes. */
+    public final void expectLargeResult() {
+        awaitsLargeResult = true;
     }
 
     final boolean isReplyMemoryLow() {

@@ -431,7 +431,7 @@ public final class ReplyScheduler {
 
     /** Responds when asynchronous work outside the event loops has completed. */
     public <T> void respondWhenComplete(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
-        stage.whenComplete((value, failure) -> loop.execute(() -> {
+        stage.whenComplete((value, failure) -> executeWhenResultFits(reply, () -> {
             reply.stopWait = null;
             reply.setHoldsLaterCommands(false);
             if (reply.isWaitAborted) {
@@ -454,6 +454,23 @@ public final class ReplyScheduler {
             }
             sendWhenDurable(reply);
         }));
+    }
+
+    /**
+     * Runs the writer of an awaited result on the event loop, and postpones a large one while the reply memory is low.
+     * There is no timeout, because the request may have written. Clients that do not read are disconnected.
+     */
+    private void executeWhenResultFits(PendingReply reply, Runnable writer) {
+        loop.execute(() -> {
+            if (reply.awaitsLargeResult && reply.isReplyMemoryLow() && !reply.isClientDisconnected()) {
+                var _ = timers.schedule(
+                        () -> executeWhenResultFits(reply, writer),
+                        ConnectionBufferBudget.POLL_MILLIS,
+                        TimeUnit.MILLISECONDS);
+            } else {
+                writer.run();
+            }
+        });
     }
 
     /** Fails a waiting request whose wait was stopped. */

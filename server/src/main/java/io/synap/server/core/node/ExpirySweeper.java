@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * until the next deadline.
  *
  * <p>The thread also seals and evicts while the data exceeds {@code memory.max}, so that a lowered limit takes effect
- * without writes.
+ * without writes, and it runs the {@link JobHistoryLimiter}.
  */
 public final class ExpirySweeper implements AutoCloseable {
     /** The maximum number of steps on one shard before the sweeper moves to the next shard. */
@@ -71,6 +71,7 @@ public final class ExpirySweeper implements AutoCloseable {
 
     private void run() {
         ShardAccessor access = node.newAccessor();
+        JobHistoryLimiter jobHistoryLimiter = new JobHistoryLimiter(node);
         long lastReclaimMillis = 0;
         while (!closed && node.failure() == null) {
             node.time().checkAndPersist();
@@ -87,6 +88,9 @@ public final class ExpirySweeper implements AutoCloseable {
             boolean hasMore = false;
             // A replica expires nothing itself; it replays the removals of its primary.
             boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
+            if (isPrimary) {
+                jobHistoryLimiter.adjustIfDue(access);
+            }
             for (int index = 0; index < HashSlots.SHARDS && isPrimary && !closed; index++) {
                 hasMore |= expireDueItems(access, index);
             }

@@ -1,5 +1,6 @@
 package io.synap.server.data.completion;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -7,6 +8,8 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.rpc.NoBody;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.function.Predicate;
 
 /** Forwards the tasks of {@link CompletionEventPublisher} to the shard group that serves their room or queue. Thread-safe. */
@@ -34,8 +37,27 @@ final class CompletionEventForwarder {
      * Sends a task to the group that owns its room or queue.
      *
      * @throws SynapException if that group does not accept the task in time
+     * @throws UncheckedIOException if this group does not commit the operation that an event reports
      */
     void send(CompletionEventPublisher.Task task) throws InterruptedException {
+        if (task instanceof CompletionEventPublisher.Task.Write) {
+            awaitCommitOfOperations();
+        }
         rpcClient.callOwner(CompletionRpcs.routingName(task).toArray(), CompletionRpcs.ENQUEUE, task);
+    }
+
+    /** The other group has its own log, so it would keep an event whose operation this group loses in a failover. */
+    private void awaitCommitOfOperations() throws InterruptedException {
+        // The end of a job is reported under the lock of its shard, and is logged before that lock is released.
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = rpcClient.node().engine().shard(index);
+            shard.lockForInspection();
+            shard.unlock();
+        }
+        try {
+            rpcClient.awaitCommitted();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -93,6 +93,10 @@ final class JobCommandContext {
         return call.identity().equals(ClientIdentity.SERVER);
     }
 
+    boolean isInSession(CommandCall call) {
+        return !call.isTransactionStep() && executor.currentReply().session() != null;
+    }
+
     boolean allows(CommandCall call, Permission permission, String type) {
         NativeRange queue = queues.nameOf(type);
         return call.identity()

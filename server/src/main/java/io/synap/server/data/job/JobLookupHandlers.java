@@ -1,5 +1,6 @@
 package io.synap.server.data.job;
 
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.extension.command.JobRunFields;
@@ -15,6 +16,7 @@ import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code jobs.get_run} and {@code jobs.cancel}, which find a job by its id. Confined to one event loop. */
@@ -81,8 +83,13 @@ final class JobLookupHandlers {
             context.holdReplyUntilOnDisk(job.type());
             JobRun run = JobRunReader.read(job.type(), job.queue(), job.block());
             if (!run.status().hasEnded()) {
-                remove(call, job, id);
-                run = run.ended(JobStatus.CANCELLED, JobRun.CANCELLED_ERROR, context.access.now());
+                OperationOutcome outcome = remove(call, job, id);
+                run = outcome.deduplicated()
+                        ? readFirstAttempt(run, outcome)
+                        : run.ended(JobStatus.CANCELLED, JobRun.CANCELLED_ERROR, context.access.now());
+            } else if (context.isInSession(call)) {
+                OperationOutcome outcome = removeNothing(run);
+                run = outcome.deduplicated() ? readFirstAttempt(run, outcome) : run;
             }
             ResultEncoder out = call.out().beginObject();
             if (context.allows(call, Permission.READ, job.type())) {
@@ -95,7 +102,7 @@ final class JobLookupHandlers {
     }
 
     /** Removes the job's message. If that waits behind a running message with the same id, both are cancelled. */
-    private void remove(CommandCall call, FoundJob job, String id) {
+    private OperationOutcome remove(CommandCall call, FoundJob job, String id) {
         long messageId = QueueMessageBlock.id(job.block());
         boolean isSuccessor = QueueMessageBlock.awaitsPredecessor(job.block());
         context.adoptIfKeyless(call, job.type(), job.block());
@@ -106,7 +113,32 @@ final class JobLookupHandlers {
         if (predecessorId != 0) {
             context.queueService.addId(predecessorId);
         }
-        var _ = OperationOutcomes.checked(context.queueService.executeBatch());
+        return OperationOutcomes.checked(context.queueService.executeBatch());
+    }
+
+    /** Makes the session record the cancel of a job that has ended, so that its retry spares a newer job of the key. */
+    private OperationOutcome removeNothing(JobRun ended) {
+        boolean isDead = ended.status() == JobStatus.DEAD;
+        context.queueService.beginRemove(context.queues.nameOf(ended.type()), /* onlyDead= */ true);
+        // A dead letter must stay, and no message has the id 0.
+        context.queueService.addId(isDead ? 0 : ended.messageId());
+        return OperationOutcomes.checked(context.queueService.executeBatch());
+    }
+
+    /** Returns the run that an earlier attempt of the cancel has found, which can be older than the newest of its id. */
+    private JobRun readFirstAttempt(JobRun newest, OperationOutcome recorded) {
+        long messageId = recorded.count() == 0 ? 0 : recorded.itemNumber(0);
+        Queue queue = Objects.requireNonNull(context.findQueue(newest.type()));
+        long block = JobQueues.findByMessageId(queue, messageId);
+        if (block != 0) {
+            return JobRunReader.read(newest.type(), queue, block);
+        }
+        if (recorded.done()) {
+            return JobRun.withoutOutcome(newest.id(), newest.type(), messageId, JobStatus.CANCELLED);
+        }
+        return newest.status().hasEnded()
+                ? newest
+                : JobRun.withoutOutcome(newest.id(), newest.type(), messageId, JobStatus.UNKNOWN);
     }
 
     private int shardOf(@Nullable String type) {

@@ -93,8 +93,7 @@ public final class JobRunDescriptors {
                     "jobs.cancel", "Cancels a job that waits or runs. A job that has ended stays as it is.")
             .takes(ID)
             .returns(JOB_RUN_TYPE)
-            .withRetrySafety(RetrySafety.FREELY)
-            .with(CommandTrait.IN_TRANSACTION)
+            .withRetrySafety(RetrySafety.IN_SESSION)
             .route(CommandRoute.post("/api/v1/jobs/runs/{id}/cancel"));
     static final CommandSpec SCAN_RUNS = ALL.read("jobs.scan_runs", "Lists all jobs of a type, page by page.")
             .takes(TYPE, optional(STATUS, CORRELATION_ID, CommonCommandFields.CURSOR, LIMIT))

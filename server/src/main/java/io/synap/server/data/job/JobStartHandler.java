@@ -138,9 +138,13 @@ final class JobStartHandler implements CommandHandler {
                     ? JobRunReader.readWithReason(context.access, type, queue, block)
                     : JobRunReader.read(type, queue, block);
         }
-        if (share != null && !run.status().hasEnded()) {
+        if (share != null && (!run.status().hasEnded() || JobWait.hasLargeResult(run))) {
             JobWait wait = context.beginWait(call, share, run, waitMillis, last -> respond(call, last, published));
             call.onEarlyEnd(wait::end);
+            if (run.status().hasEnded()) {
+                // The reply of a write cannot be discarded and computed again, so it waits for reply memory.
+                wait.onEnded(run);
+            }
         } else if (mayRead || !(published.isDuplicate() || published.isRetry())) {
             respond(call, run, published);
         } else {

@@ -5,6 +5,7 @@ import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,11 @@ import org.jspecify.annotations.Nullable;
  * waits for the shard's log position after that.
  */
 final class JobWait {
+    /** A larger result waits for reply memory, because one end can wake thousands of waits. */
+    private static final int SMALL_RESULT_BYTES_MAX = 16 << 10;
+
     private final CommandExecutor executor;
+    private final PendingReply request;
     private final JobQueues queues;
     private final JobWaiters waiters;
     private final JobWaiters.Share share;
@@ -46,11 +51,16 @@ final class JobWait {
             int shard,
             JobRun awaited) {
         this.executor = executor;
+        this.request = executor.currentReply();
         this.queues = queues;
         this.waiters = waiters;
         this.share = share;
         this.shard = shard;
         this.awaited = awaited;
+    }
+
+    static boolean hasLargeResult(JobRun run) {
+        return run.result().length() > SMALL_RESULT_BYTES_MAX;
     }
 
     String id() {
@@ -121,6 +131,9 @@ final class JobWait {
             waiters.remove(this);
             if (timer != null) {
                 timer.cancel(false);
+            }
+            if (hasLargeResult(run)) {
+                request.expectLargeResult();
             }
             reply.complete(run);
         }

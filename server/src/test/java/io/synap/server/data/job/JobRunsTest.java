@@ -518,4 +518,21 @@ final class JobRunsTest {
                         "synap_jobs_waiting_in_queue{" + label + 1,
                         "synap_job_processing_duration_seconds_count{" + label + 2);
     }
+
+    @Test
+    void discardedDeadJobEndsOnlyOnce() throws IOException, InterruptedException {
+        var _ = jobs.run("dead", ",'user_id':'bob'");
+        var _ = jobs.run("last", ",'user_id':'bob'");
+        var _ = jobs.onQueue("queue.reject", ",'receipt':'" + jobs.receiveReceipt() + "'");
+
+        var _ = jobs.onQueue("queue.remove", ",'ids':['1']");
+
+        assertThat(jobs.status("dead")).isEqualTo("cancelled");
+        var _ = jobs.complete(jobs.receiveReceipt(), 0);
+        String events = "GET /api/v1/streams/user_bob/events";
+        Eventually.until(() -> server.ask(events).toString().contains("job.completed"));
+        assertThat(server.ask(events).toString()).containsOnlyOnce("job.failed");
+        assertThat(http.send(server.request("/metrics")).body())
+                .doesNotContain("status=\"cancelled\",type=\"" + jobs.type + "\"");
+    }
 }

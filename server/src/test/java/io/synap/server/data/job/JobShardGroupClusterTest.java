@@ -2,10 +2,18 @@ package io.synap.server.data.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.OperationCodec;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.server.Eventually;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +44,40 @@ final class JobShardGroupClusterTest {
             startsOnlyWithKeysOfItsGroup(far);
             asksTheGroupOfTheTypes(near);
         }
+    }
+
+    @Test
+    void completionEventReachesAnotherGroupOnlyAfterTheCommit(@TempDir Path folder) throws IOException {
+        try (TwoGroupCluster cluster = new TwoGroupCluster(folder).join();
+                JobTestClient jobs = new JobTestClient(cluster.socket(1, null), TYPE).declare("")) {
+            cluster.move("user_ada", 2);
+            var _ = jobs.run("k", ",'user_id':'ada'");
+            BooleanSupplier isAnnounced = () ->
+                    cluster.request(2, "GET", "/streams/user_ada/events", "").contains("job.failed");
+            QueueOperation cancel = new QueueOperation.Remove(Bytes.utf8(jobs.queue), false, List.of(1L));
+            ShardAccessor access = cluster.node(1).newAccessor();
+            access.refreshClockAndBudget();
+            access.begin(1L << new JobQueues().shardOf(TYPE));
+            try {
+                long encoded = access.scratch(OperationCodec.encodedLengthMax(cancel));
+                var _ = OperationCodec.encode(cancel, encoded);
+                assertThat(access.write(encoded, ShardAccessor.noSink()).applied())
+                        .isTrue();
+
+                Eventually.until(() -> isAwaitingCommit() || isAnnounced.getAsBoolean());
+                assertThat(isAnnounced.getAsBoolean()).isFalse();
+            } finally {
+                access.commit();
+                access.endBatch();
+            }
+            Eventually.until(isAnnounced);
+        }
+    }
+
+    private static boolean isAwaitingCommit() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Arrays::stream)
+                .anyMatch(frame -> frame.getMethodName().equals("awaitCommitOfOperations"));
     }
 
     private static void awaitsOverHttp(TwoGroupCluster cluster, JobTestClient worker) {
