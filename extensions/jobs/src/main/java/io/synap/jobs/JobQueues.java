@@ -105,9 +105,11 @@ final class JobQueues {
         Map<Integer, CompletionStage<Boolean>> responses = new HashMap<>();
         for (JobType type : types) {
             if (JobStorageNames.hasHashTag(type.id())) {
-                responses.computeIfAbsent(JobType.shard(type.id()), _ -> client.within(TAGGED_WAIT_MAX)
-                        .command("queue.stats", queueOf(type))
-                        .handle((_, failure) -> failure == null || !isOutage(Caller.cause(failure))));
+                responses.computeIfAbsent(
+                        JobType.shard(type.id()),
+                        _ -> client.within(TAGGED_WAIT_MAX)
+                                .command("queue.stats", queueOf(type))
+                                .handle((_, failure) -> failure == null || !isOutage(Caller.cause(failure))));
             }
         }
         return type -> !JobStorageNames.hasHashTag(type.id())

@@ -245,9 +245,7 @@ final class JobTypeCommands {
                 .put("attempts_max", type.attemptsMax())
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())
-                .put(
-                        "concurrency",
-                        type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
+                .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
                 .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()));
     }
 
@@ -256,12 +254,13 @@ final class JobTypeCommands {
         Value settings = stats.get("settings");
         ObjectNode json = definitionOf(type);
         QUEUE_SETTINGS.forEach(field -> json.put(field.name(), number(settings, field.name())));
-        return JobReplyFieldFilter.compact(json.put("paused", settings.get("paused").flag())
-                .put("waiting", number(stats, "depth") - number(stats, "in_flight"))
-                .put("running", number(stats, "in_flight"))
-                .put("completed", number(stats, "acked"))
-                .put("dead_letters", number(stats, "dead_letters"))
-                .put("workers_connected", number(stats, "workers_connected")));
+        return JobReplyFieldFilter.compact(
+                json.put("paused", settings.get("paused").flag())
+                        .put("waiting", number(stats, "depth") - number(stats, "in_flight"))
+                        .put("running", number(stats, "in_flight"))
+                        .put("completed", number(stats, "acked"))
+                        .put("dead_letters", number(stats, "dead_letters"))
+                        .put("workers_connected", number(stats, "workers_connected")));
     }
 
     private static long number(Value object, String name) {

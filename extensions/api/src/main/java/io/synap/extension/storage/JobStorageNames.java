@@ -82,11 +82,6 @@ public final class JobStorageNames {
         return name;
     }
 
-    /** Whether the text can be the key of a job or the id of a schedule. */
-    public static boolean isIdentifier(String text) {
-        return ResourceIds.isId(text);
-    }
-
     /** The id of the job of a schedule's tick. It names its type only if the queue is outside the shard of {@link #ROOM}. */
     public static String idOfTick(String type, String schedule, long tickMillis) {
         return (hasHashTag(type) ? type + ":" : "") + schedule + "@" + Instant.ofEpochMilli(tickMillis);

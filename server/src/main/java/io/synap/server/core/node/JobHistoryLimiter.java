@@ -72,7 +72,9 @@ final class JobHistoryLimiter {
 
     /** Skips a shard that a long script holds. */
     private static void collect(Shard shard, List<History> histories) {
-        if (!shard.isServed() || shard.queues().count() == 0 || !shard.shardLock().lockUnless(ShardLock.LONG)) {
+        if (!shard.isServed()
+                || shard.queues().count() == 0
+                || !shard.shardLock().lockUnless(ShardLock.LONG)) {
             return;
         }
         try {

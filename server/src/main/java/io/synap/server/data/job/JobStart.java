@@ -14,6 +14,7 @@ import static io.synap.server.data.job.JobRunDescriptors.DELAY_MS_MAX;
 import static io.synap.server.data.job.JobRunDescriptors.REPLACE;
 
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ResourceIds;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.Field;
@@ -95,7 +96,7 @@ record JobStart(
                 fields.integer(TICK_MS, 0),
                 /* hasFinalError= */ false);
         String key = fields.textOrNull(KEY);
-        if (key != null && !JobStorageNames.isIdentifier(key)) {
+        if (key != null && !ResourceIds.isId(key)) {
             throw JsonObjectReader.invalid(
                     "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }

@@ -172,7 +172,8 @@ class SchedulesTest {
 
         jobs.queues.ack(jobs.receive());
         pass(Duration.ofSeconds(1));
-        assertThat(jobs.ids()).containsExactly(unrelated, ticks(ticksBefore + 2L).getFirst());
+        assertThat(jobs.ids())
+                .containsExactly(unrelated, ticks(ticksBefore + 2L).getFirst());
     }
 
     @Test
