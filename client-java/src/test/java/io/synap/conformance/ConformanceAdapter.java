@@ -221,7 +221,8 @@ public final class ConformanceAdapter {
                         .orElse(null);
             }
             case "command" -> {
-                return await(request, synap.command(request.path("name").asText(), arguments(request.path("args"))));
+                await(request, synap.command(request.path("name").asText(), arguments(request.path("args"))));
+                return null;
             }
             case "echo" -> {
                 return EchoValue.of(request.path("value"))

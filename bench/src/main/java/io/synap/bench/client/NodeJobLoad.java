@@ -64,12 +64,14 @@ public final class NodeJobLoad {
 
     /** Stores this many delayed jobs, and then measures single calls. */
     public BacklogLatencies runWithBacklog(BenchServer server, long jobs) throws IOException, InterruptedException {
-        return new ObjectMapper().readValue(awaitResult(startScript("backlog.js", server, jobs)), BacklogLatencies.class);
+        return new ObjectMapper()
+                .readValue(awaitResult(startScript("backlog.js", server, jobs)), BacklogLatencies.class);
     }
 
     private Result run(BenchServer server, int concurrency, Duration warmUp, Duration duration, long jobsMax)
             throws IOException, InterruptedException {
-        ChildProcess node = startScript("load.js", server, concurrency, warmUp.toMillis(), duration.toMillis(), jobsMax);
+        ChildProcess node =
+                startScript("load.js", server, concurrency, warmUp.toMillis(), duration.toMillis(), jobsMax);
         node.awaitReadyLine(TIMEOUT);
         long serverMicrosBefore = server.cpuMicros();
         String line = awaitResult(node);

@@ -93,11 +93,18 @@ public final class JobBenchmarks {
             NodeJobLoad.BacklogLatencies latencies = load.runWithBacklog(server, jobs);
             double bytes = (double) (usedMemory(server) - bytesBefore) / jobs;
             String name = target.name();
-            env.versusPeers("queue.jobs-backlog.bytes", "memory of a delayed job", "bytes").add(name, bytes);
-            env.versusPeers("queue.jobs-backlog.run.p50", "new job to its result, median", "ms").add(name, latencies.runP50());
-            env.versusPeers("queue.jobs-backlog.run.p99", "new job to its result, p99", "ms").unguarded().add(name, latencies.runP99());
-            env.versusPeers("queue.jobs-backlog.find.p50", "lookup by id, median", "ms").add(name, latencies.findP50());
-            env.versusPeers("queue.jobs-backlog.find.p99", "lookup by id, p99", "ms").unguarded().add(name, latencies.findP99());
+            env.versusPeers("queue.jobs-backlog.bytes", "memory of a delayed job", "bytes")
+                    .add(name, bytes);
+            env.versusPeers("queue.jobs-backlog.run.p50", "new job to its result, median", "ms")
+                    .add(name, latencies.runP50());
+            env.versusPeers("queue.jobs-backlog.run.p99", "new job to its result, p99", "ms")
+                    .unguarded()
+                    .add(name, latencies.runP99());
+            env.versusPeers("queue.jobs-backlog.find.p50", "lookup by id, median", "ms")
+                    .add(name, latencies.findP50());
+            env.versusPeers("queue.jobs-backlog.find.p99", "lookup by id, p99", "ms")
+                    .unguarded()
+                    .add(name, latencies.findP99());
             env.printProgress("%-18s %.0f bytes for each job, %s", name, bytes, latencies);
         }
         env.note("%,d delayed jobs", jobs);

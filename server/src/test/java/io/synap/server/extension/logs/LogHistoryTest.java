@@ -153,7 +153,7 @@ class LogHistoryTest {
     void uploadGetsHttp507WhenMemoryBudgetIsFullAndNoProjectIsLargeEnoughToSpillToDisk() {
         try (LogServerFixture server = start("logs.stored_bytes_max=4mb")) {
             List<String> projects =
-                    Stream.generate(server::newProject).limit(16).toList();
+                    Stream.generate(server::newProject).limit(24).toList();
 
             List<Integer> statuses = projects.stream()
                     .map(id -> server.post(PROJECTS + "/" + id + "/files?wait=true", LogsBudgetTest.lines(45))

@@ -85,7 +85,7 @@ record DocsTestServer(Process process, int httpPort, int respPort) implements Au
     private void deleteAll(String kind, String field, String query) {
         for (JsonNode each : ask("GET", "/api/v1/" + kind).required("data")) {
             String name = each.required(field).asText();
-            if (!name.startsWith("{logs}") && !name.equals("synap-audit")) {
+            if (!name.startsWith("{logs}") && !name.startsWith("synap-jobs:") && !name.equals("synap-audit")) {
                 var _ = ask(
                         "DELETE", "/api/v1/" + kind + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8) + query);
             }
