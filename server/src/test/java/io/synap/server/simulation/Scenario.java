@@ -3,6 +3,7 @@ package io.synap.server.simulation;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.lifecycle.ServerInternals;
@@ -87,7 +88,8 @@ enum Scenario {
 
     /**
      * A leader delivers a message from another shard group, and crashes before its response arrives. Its successor must not
-     * deliver the message again. A failover between two messages must lose neither.
+     * deliver the message again. The sender cannot know its outcome, so it reports a gap, which closes a Redis
+     * subscriber. A failover between two messages must lose neither.
      */
     UNACKNOWLEDGED_PUBLISH {
         @Override
@@ -115,7 +117,10 @@ enum Scenario {
                 network.resetConnections(leader.host(), sender.host(), _ -> true);
                 leader.crash(/* powerCut= */ false);
             }
+            assertThatThrownBy(subscriber::receive).isInstanceOf(EOFException.class);
             Thread.sleep(Duration.ofSeconds(15));
+            subscriber = new RespConnection(network, followers.getLast().host().address(), TIMEOUT);
+            subscriber.call("SUBSCRIBE", "news");
             assertDeliveredNext(publisher, subscriber, "after the first failover");
 
             SimulatedNode successor = requireNonNull(cluster.leader(1));
