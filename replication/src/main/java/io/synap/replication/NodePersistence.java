@@ -1,5 +1,6 @@
 package io.synap.replication;
 
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncHold;
@@ -14,12 +15,15 @@ import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
 import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.undo.UndoArchive;
+import io.synap.replication.undo.UndoFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,11 +57,12 @@ public final class NodePersistence implements AutoCloseable {
     private final FullSyncHold fullSyncHold;
 
     private final Snapshotter snapshots;
+    private final UndoArchive undo;
 
     private NodePersistence(
             Path directory,
             PersistenceOptions options,
-            FileStore files,
+            UndoArchive undo,
             StateMachine machine,
             Clock clock,
             RandomGenerator random,
@@ -67,7 +72,8 @@ public final class NodePersistence implements AutoCloseable {
             DiskHistoryFileStore historyFiles)
             throws IOException {
         this.directory = directory;
-        this.files = files;
+        this.undo = undo;
+        this.files = undo.files();
         this.machine = machine;
         this.clock = clock;
         this.random = random;
@@ -84,6 +90,12 @@ public final class NodePersistence implements AutoCloseable {
         this.manifest = new ManifestStore(files, directory, outcome.manifest());
         // The current log segment is durable. Record it in the manifest, so that recovery treats its absence as damage.
         manifest.change(m -> m.withSegmentAtLeast(outcome.nextSegment()));
+        undo.onRecovered(
+                manifest,
+                IntStream.range(0, HashSlots.SHARDS)
+                        .mapToLong(machine::time)
+                        .max()
+                        .orElseThrow());
 
         // If the replication history begins here because operations were lost, clients may have seen those operations.
         // Advance each shard's sequence number, so that their numbers are not reused.
@@ -122,11 +134,15 @@ public final class NodePersistence implements AutoCloseable {
         DataDirectory.create(directory, files);
         Closeable lock = DataDirectory.lock(directory, files);
         try {
+            if (FullSyncReceiver.isComplete(files, directory)) {
+                discardUndoArchive(files, directory);
+            }
             FullSyncReceiver.install(files, directory);
+            UndoArchive undo = new UndoArchive(files, directory, options.undo());
             DiskHistoryFileStore historyFiles = DiskHistoryFileStore.open(
-                    files, directory, options.historyFiles(), options.log().stepped(), clock);
+                    undo.files(), directory, options.historyFiles(), options.log().stepped(), clock);
             try {
-                return recover(directory, options, files, machine, clock, random, lock, historyFiles);
+                return recover(directory, options, undo, machine, clock, random, lock, historyFiles);
             } catch (IOException | RuntimeException e) {
                 historyFiles.close();
                 throw e;
@@ -140,16 +156,26 @@ public final class NodePersistence implements AutoCloseable {
         }
     }
 
+    /** The archive does not lead up to the data of a full sync, whose times and file numbers are those of another server. */
+    private static void discardUndoArchive(FileStore files, Path directory) {
+        try {
+            UndoFolder.discard(files, directory);
+        } catch (IOException e) {
+            LOG.warn("{} could not be emptied: {}", directory.resolve(UndoFolder.NAME), e.toString());
+        }
+    }
+
     private static NodePersistence recover(
             Path directory,
             PersistenceOptions options,
-            FileStore files,
+            UndoArchive undo,
             StateMachine machine,
             Clock clock,
             RandomGenerator random,
             Closeable lock,
             DiskHistoryFileStore historyFiles)
             throws IOException {
+        FileStore files = undo.files();
         machine.useHistoryFileStore(historyFiles);
         StartupRecovery.Outcome outcome =
                 new StartupRecovery(directory, files, machine, historyFiles, options, clock, random).run();
@@ -165,7 +191,7 @@ public final class NodePersistence implements AutoCloseable {
                 random);
         try {
             return new NodePersistence(
-                    directory, options, files, machine, clock, random, lock, outcome, log, historyFiles);
+                    directory, options, undo, machine, clock, random, lock, outcome, log, historyFiles);
         } catch (IOException | RuntimeException e) {
             log.close();
             throw e;
@@ -182,6 +208,11 @@ public final class NodePersistence implements AutoCloseable {
 
     public Snapshotter snapshots() {
         return snapshots;
+    }
+
+    /** The undo archive. Nothing in it expires until its owner {@linkplain UndoArchive#start starts} it. */
+    public UndoArchive undo() {
+        return undo;
     }
 
     /** The result of the recovery. */
@@ -250,6 +281,7 @@ public final class NodePersistence implements AutoCloseable {
                 directoryWatch;
                 historyFiles) {
             snapshots.close();
+            undo.close();
             log.close();
             long last = log.writtenFilePosition().segment();
             manifest.change(m -> m.withSegmentAtLeast(last));

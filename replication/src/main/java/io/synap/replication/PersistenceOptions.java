@@ -3,6 +3,7 @@ package io.synap.replication;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
+import io.synap.replication.undo.UndoOptions;
 
 /**
  * Options for storing a node's data.
@@ -16,7 +17,8 @@ public record PersistenceOptions(
         SnapshotOptions snapshots,
         int loadThreads,
         boolean isReplica,
-        HistoryFileStoreOptions historyFiles) {
+        HistoryFileStoreOptions historyFiles,
+        UndoOptions undo) {
     public PersistenceOptions {
         if (loadThreads < 1) {
             throw new IllegalArgumentException("loadThreads must be positive");
@@ -24,7 +26,7 @@ public record PersistenceOptions(
     }
 
     public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean isReplica) {
-        this(log, snapshots, loadThreads, isReplica, HistoryFileStoreOptions.defaults());
+        this(log, snapshots, loadThreads, isReplica, HistoryFileStoreOptions.defaults(), UndoOptions.OFF);
     }
 
     public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads) {
@@ -32,7 +34,11 @@ public record PersistenceOptions(
     }
 
     public PersistenceOptions withHistoryFiles(HistoryFileStoreOptions changed) {
-        return new PersistenceOptions(log, snapshots, loadThreads, isReplica, changed);
+        return new PersistenceOptions(log, snapshots, loadThreads, isReplica, changed, undo);
+    }
+
+    public PersistenceOptions withUndo(UndoOptions changed) {
+        return new PersistenceOptions(log, snapshots, loadThreads, isReplica, historyFiles, changed);
     }
 
     public static PersistenceOptions defaults() {

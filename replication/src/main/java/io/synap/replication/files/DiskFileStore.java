@@ -119,6 +119,11 @@ public final class DiskFileStore implements FileStore {
     }
 
     @Override
+    public boolean isSameFileSystem(Path directory, Path other) throws IOException {
+        return Files.getAttribute(directory, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
+    }
+
+    @Override
     public Object identity(Path directory) throws IOException {
         Object key = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
         return key == null ? directory.toRealPath() : key;

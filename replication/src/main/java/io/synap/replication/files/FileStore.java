@@ -45,6 +45,16 @@ public interface FileStore {
 
     void delete(Path file) throws IOException;
 
+    /**
+     * Removes a snapshot, a log segment or a history file that recovery no longer needs. A store with an undo archive
+     * keeps it there.
+     *
+     * @param usedBytes the length of its content if preallocated space follows that, otherwise {@code Long.MAX_VALUE}
+     */
+    default void retire(Path file, long usedBytes) throws IOException {
+        delete(file);
+    }
+
     /** Makes the creations, renames and deletions in a directory durable. */
     void syncDirectory(Path directory) throws IOException;
 
@@ -54,6 +64,11 @@ public interface FileStore {
     /** The size of the file system of the directory; 0 if it is unknown. */
     default long totalBytes(Path directory) {
         return 0;
+    }
+
+    /** Whether two existing paths share their disk space, so that a file can be renamed from one to the other. */
+    default boolean isSameFileSystem(Path directory, Path other) throws IOException {
+        return true;
     }
 
     /**

@@ -496,6 +496,7 @@ final class WalSegmentChain implements Closeable {
         int deleted = 0;
         while (true) {
             LiveWalSegment oldest;
+            long usedBytes;
             synchronized (this) {
                 oldest = liveSegments.getFirst();
                 if (oldest.number() >= firstKeptSegment) {
@@ -504,8 +505,9 @@ final class WalSegmentChain implements Closeable {
                 // Unlist the segment before deleting it, so that a reader that misses the file reports it as trimmed
                 // rather than corrupt.
                 liveSegments.removeFirst();
+                usedBytes = endOffsets.getOrDefault(oldest.number(), Long.MAX_VALUE);
             }
-            delete(oldest);
+            retire(oldest, usedBytes);
             // A failed delete lists the segment again, so its size is dropped only now.
             synchronized (this) {
                 endOffsets.remove(oldest.number());
@@ -515,14 +517,14 @@ final class WalSegmentChain implements Closeable {
     }
 
     /**
-     * Deletes one segment durably. Segments are deleted one at a time, so that neither a power cut nor a failure can
+     * Removes one segment durably. Segments are removed one at a time, so that neither a power cut nor a failure can
      * leave a gap in the log.
      */
-    private void delete(LiveWalSegment oldest) throws IOException {
+    private void retire(LiveWalSegment oldest, long usedBytes) throws IOException {
         Path path = path(oldest.number());
         try {
             if (files.exists(path)) {
-                files.delete(path);
+                files.retire(path, usedBytes);
             }
             files.syncDirectory(directory);
         } catch (IOException e) {

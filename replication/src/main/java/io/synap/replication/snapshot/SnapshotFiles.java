@@ -42,13 +42,13 @@ public final class SnapshotFiles {
         deleteUnlisted(files, directory, manifest);
     }
 
-    /** Deletes the snapshots that the manifest does not list. */
+    /** Retires the snapshots that the manifest does not list. */
     static void deleteUnlisted(FileStore files, Path directory, StorageManifest manifest) throws IOException {
         List<String> listed =
                 manifest.snapshots().stream().map(SnapshotInfo::fileName).toList();
         for (String name : list(files, directory)) {
             if (!listed.contains(name)) {
-                files.delete(directory.resolve(name));
+                files.retire(directory.resolve(name), Long.MAX_VALUE);
             }
         }
     }

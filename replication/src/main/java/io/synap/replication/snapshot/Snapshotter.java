@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  *       is ahead of the log.
  *   <li>It waits until the referenced history files are durable, or embeds their content in the snapshot.
  *   <li>The file is fsynced, renamed and added to the manifest. Only a snapshot in the manifest is valid.
- *   <li>The previous snapshot is kept as a fallback, with the log after it. Older snapshots and segments are deleted.
+ *   <li>The previous snapshot is kept as a fallback, with the log after it. Older snapshots and segments are
+ *       {@linkplain FileStore#retire retired}.
  * </ol>
  *
  * <p>If a snapshot fails, for example because the disk is full, it is cancelled, logged and retried later. The server

@@ -133,7 +133,9 @@ final class HistoryFileOperations {
 
     private void discard(Path temporary, Exception cause) {
         try {
-            deleteIfExists(temporary);
+            if (files.exists(temporary)) {
+                files.delete(temporary);
+            }
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
@@ -192,7 +194,9 @@ final class HistoryFileOperations {
                 return false;
             }
             try {
-                deleteIfExists(folder.path(id));
+                if (files.exists(folder.path(id))) {
+                    files.retire(folder.path(id), Long.MAX_VALUE);
+                }
             } catch (IOException e) {
                 LOG.warn("{} could not be deleted; the deletion is retried after two snapshots", folder.path(id), e);
                 HistoryFileState state = table.pin(id);
@@ -201,12 +205,6 @@ final class HistoryFileOperations {
                 table.unpin(state);
             }
             return true;
-        }
-    }
-
-    private void deleteIfExists(Path file) throws IOException {
-        if (files.exists(file)) {
-            files.delete(file);
         }
     }
 }

@@ -29,6 +29,7 @@ import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
+import io.synap.replication.undo.UndoOptions;
 import io.synap.server.cluster.promotion.PromotionApplier;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.sharding.ShardGroupScope;
@@ -175,6 +176,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             ReplicaRegistry replicas = connectReplication(node, persistence, storage, replicatedLog);
+            persistence.undo().setOptions(undoOptions(config, files));
+            persistence.undo().start(node.time()::clusterTime);
             return new NodeStorage(engine, persistence, node, storage, replicaOf, replicatedLog, replicas);
         } catch (IOException | RuntimeException e) {
             closeAfterFailure(e, engine, persistence, replicatedLog);
@@ -462,7 +465,18 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 walOptions(config, replicaOf),
                 snapshotOptions(config),
                 Runtime.getRuntime().availableProcessors(),
-                !replicaOf.isPrimary() || (config.cluster().enabled() && !isBackup));
+                !replicaOf.isPrimary() || (config.cluster().enabled() && !isBackup),
+                HistoryFileStoreOptions.defaults(),
+                undoOptions(config, files));
+    }
+
+    /** The automatic disk reserve has its minimum until the data folder exists. */
+    private static UndoOptions undoOptions(SynapConfig config, FileStore files) {
+        PersistenceConfig settings = config.persistence();
+        return new UndoOptions(
+                TimeUnit.SECONDS.toMillis(config.undo().windowSeconds()),
+                config.undo().bytesMax().orElse(0),
+                settings.history().diskReserveBytes(files.totalBytes(settings.dir())));
     }
 
     private static WalOptions walOptions(SynapConfig config, ReplicaOfState replicaOf) {
@@ -511,6 +525,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
             persistence.snapshots().setOptions(snapshotOptions(config));
+            persistence.undo().setOptions(undoOptions(config, persistence.files()));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
             node.history().setDefaultMemoryBytes(config.persistence().history().roomMemoryBytes());
             persistence.historyFiles().setOptions(historyOptions(config, persistence));
