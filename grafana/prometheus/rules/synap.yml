@@ -164,7 +164,9 @@ groups:
           runbook_url: docs/operations/alerts.md#synapprocessorbusy
       - alert: SynapDiskFilling
         expr: |
-          1 - synap_host_disk_bytes{type="free"} / ignoring(type) synap_host_disk_bytes{type="total"} > 0.8
+          1 - (synap_host_disk_bytes{type="free"} + ignoring(type) synap_undo_bytes
+            or ignoring(type) synap_host_disk_bytes{type="free"})
+          / ignoring(type) synap_host_disk_bytes{type="total"} > 0.8
         for: 5m
         labels:
           severity: warning

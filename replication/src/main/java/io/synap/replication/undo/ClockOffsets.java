@@ -93,16 +93,19 @@ record ClockOffsets(List<Period> periods) {
         return new ClockOffsets(changed);
     }
 
-    /** Merges the two adjacent periods whose offsets differ least. The last period stays exact. */
+    /** Merges two periods where the offset changes least. The first and the last period stay exact. */
     private static void mergeClosest(List<Period> periods) {
-        int second = IntStream.range(1, periods.size() - 1)
+        int second = IntStream.range(2, periods.size() - 1)
                 .boxed()
-                .min(Comparator.comparingLong(i -> Math.abs(
-                        periods.get(i).offsetMillis() - periods.get(i - 1).offsetMillis())))
+                .min(Comparator.comparingLong(i -> change(periods, i - 1) + change(periods, i) + change(periods, i + 1)))
                 .orElseThrow();
         Period removed = periods.remove(second);
         Period first = periods.get(second - 1);
         periods.set(second - 1, new Period(first.fromMillis(), Math.max(first.offsetMillis(), removed.offsetMillis())));
+    }
+
+    private static long change(List<Period> periods, int index) {
+        return Math.abs(periods.get(index).offsetMillis() - periods.get(index - 1).offsetMillis());
     }
 
     long wallMillisAt(long stateMillis) {

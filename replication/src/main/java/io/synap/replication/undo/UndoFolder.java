@@ -67,12 +67,10 @@ public final class UndoFolder {
     /** Deletes files of the archive durably, in their order. */
     void delete(List<Path> paths) throws IOException {
         for (Path path : paths) {
-            if (files.exists(path)) {
-                files.delete(path);
-            }
+            files.delete(path);
         }
         for (Path parent : List.of(folder, historyFolder)) {
-            if (paths.stream().anyMatch(path -> parent.equals(path.getParent())) && files.exists(parent)) {
+            if (paths.stream().anyMatch(path -> parent.equals(path.getParent()))) {
                 files.syncDirectory(parent);
             }
         }

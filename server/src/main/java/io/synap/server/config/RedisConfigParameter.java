@@ -119,6 +119,9 @@ sealed interface RedisConfigParameter {
                 historyParameter("disk_reserve_bytes", HistoryConfig::diskReserveBytes),
                 historyParameter("read_timeout_millis", HistoryConfig::readTimeoutMillis),
                 historyParameter("room_memory_bytes", HistoryConfig::roomMemoryBytes),
+                synapOnlyParameter(
+                        "undo.window_seconds", config -> config.undo().windowSeconds()),
+                synapOnlyParameter("undo.bytes_max", config -> config.undo().bytesMax()),
                 backlogSizeParameter(),
                 replicaBandwidthParameter(),
                 new ReadOnly("daemonize", _ -> "no"),

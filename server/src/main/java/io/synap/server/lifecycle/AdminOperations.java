@@ -9,10 +9,12 @@ import io.synap.replication.backup.BackupReport;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.undo.UndoStatus;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
+import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
@@ -27,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -265,8 +268,26 @@ final class AdminOperations {
                         "expired_keys", expirySweeper.expired(),
                         "evicted_keys", storage.node().evictedKeys());
             case "persistence" -> persistenceInfo();
+            case "undo" -> undoInfo();
             default -> Map.of();
         };
+    }
+
+    private Map<String, Object> undoInfo() {
+        NodePersistence persistence = storage.persistence();
+        UndoStatus undo = persistence == null
+                ? new UndoStatus(OptionalLong.empty(), 0, 0)
+                : persistence.undo().status();
+        Map<String, Object> fields = new LinkedHashMap<>();
+        undo.earliestWallMillis().ifPresent(millis -> fields.put("earliest_ms", millis));
+        fields.put("bytes", undo.bytes());
+        fields.put("window_ms", undo.windowMillis());
+        if (persistence != null) {
+            fields.put(
+                    InfoPermissionFilter.DATA_FOLDER,
+                    persistence.directory().toAbsolutePath().normalize().toString());
+        }
+        return fields;
     }
 
     /**

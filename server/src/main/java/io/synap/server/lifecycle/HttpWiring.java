@@ -92,7 +92,8 @@ import org.jspecify.annotations.Nullable;
  * Creates the settings of the HTTP server, and provides what its routes need from the rest of the server. Thread-safe.
  */
 final class HttpWiring implements ServerAdmin {
-    private static final List<String> INFO_SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
+    private static final List<String> INFO_SECTIONS =
+            List.of("server", "memory", "persistence", "undo", "stats", "keyspace");
 
     private final SynapConfig config;
     private final NodeStorage storage;

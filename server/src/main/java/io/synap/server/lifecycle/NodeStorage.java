@@ -470,13 +470,18 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 undoOptions(config, files));
     }
 
-    /** The automatic disk reserve has its minimum until the data folder exists. */
+    /**
+     * The archive leaves the space that history files and the search index require. The automatic reserve of the former
+     * has its minimum until the data folder exists.
+     */
     private static UndoOptions undoOptions(SynapConfig config, FileStore files) {
         PersistenceConfig settings = config.persistence();
         return new UndoOptions(
                 TimeUnit.SECONDS.toMillis(config.undo().windowSeconds()),
                 config.undo().bytesMax().orElse(0),
-                settings.history().diskReserveBytes(files.totalBytes(settings.dir())));
+                Math.max(
+                        settings.history().diskReserveBytes(files.totalBytes(settings.dir())),
+                        config.logs().indexFreeBytesMin()));
     }
 
     private static WalOptions walOptions(SynapConfig config, ReplicaOfState replicaOf) {

@@ -35,8 +35,9 @@ final class PerformanceWiring {
 
     /** @throws IOException if the Sentry DSN file is unreadable or invalid */
     PerformanceMonitor start(
-            SynapConfig config, DataNode node, OutboundTls tls, MetricSourceRegistry telemetry, Vertx vertx)
+            SynapConfig config, NodeStorage storage, OutboundTls tls, MetricSourceRegistry telemetry, Vertx vertx)
             throws IOException {
+        DataNode node = storage.node();
         Map<String, String> environment = System.getenv();
         Optional<SentryReporter> reporter = dsn(config.performance(), environment)
                 .map(dsn -> new SentryReporter(
@@ -53,11 +54,7 @@ final class PerformanceWiring {
                 "Errors and alerts for Sentry, by outcome.",
                 points -> sentryReporter.counts().forEach((status, count) -> points.add(count, "status", status)))));
         ServerPerformanceProbe probe = new ServerPerformanceProbe(
-                telemetry,
-                node,
-                VertxInternals.eventLoops(vertx),
-                Optional.of(config.persistence().dir())
-                        .filter(_ -> config.persistence().enabled()));
+                telemetry, node, VertxInternals.eventLoops(vertx), Optional.ofNullable(storage.persistence()));
         PerformanceMonitor started = new PerformanceMonitor(
                 config.performance(),
                 config.metrics().enabled(),

@@ -306,7 +306,7 @@ public final class SynapServer {
         AdminOperations operations = new AdminOperations(
                 storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
-        PerformanceMonitor monitor = performance.start(config, storage.node(), tls.outbound(), telemetry, vertx);
+        PerformanceMonitor monitor = performance.start(config, storage, tls.outbound(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));

@@ -85,6 +85,8 @@ final class NonDefaultSettings {
         others.put("persistence.history.disk_reserve_bytes", "2gb");
         others.put("persistence.history.read_timeout_millis", "500");
         others.put("persistence.history.room_memory_bytes", "1mb");
+        others.put("undo.window_seconds", "3600");
+        others.put("undo.bytes_max", "2gb");
         others.put("limits.value_bytes_max", "1000000");
         others.put("limits.transaction_bytes_max", "2mb");
 

@@ -46,6 +46,8 @@ class RedisConfigTest {
                         Map.entry("persistence.history.disk_reserve_bytes", "auto"),
                         Map.entry("persistence.history.read_timeout_millis", "10000"),
                         Map.entry("persistence.history.room_memory_bytes", "0"),
+                        Map.entry("undo.window_seconds", "86400"),
+                        Map.entry("undo.bytes_max", "auto"),
                         Map.entry("repl-backlog-size", "1073741824"),
                         Map.entry("replication.bytes_per_second_max", "0"),
                         Map.entry("daemonize", "no"),

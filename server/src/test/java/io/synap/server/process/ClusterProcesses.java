@@ -227,7 +227,8 @@ public final class ClusterProcesses implements AutoCloseable {
         try (Stream<Path> files = Files.walk(data(member))) {
             return files.filter(each -> each.getFileName().toString().startsWith(prefix))
                     .filter(each -> !each.toString().contains("damaged-")
-                            && !each.toString().contains("replaced"))
+                            && !each.toString().contains("replaced")
+                            && !each.startsWith(data(member).resolve("undo")))
                     // The first segment of a member that has copied the data can be almost empty.
                     .filter(each -> each.toFile().length() > at)
                     .min(Comparator.naturalOrder())

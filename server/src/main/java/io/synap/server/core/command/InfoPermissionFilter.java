@@ -7,8 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Filters the INFO fields that cover all keys or all channels. Stateless. */
+/** Filters the INFO fields that cover all keys or all channels, or that only administrators may see. Stateless. */
 public final class InfoPermissionFilter {
+    /** The field with the path of the data directory, which is for administrators. */
+    public static final String DATA_FOLDER = "data_folder";
+
     private static final Map<String, PermissionDomain> DOMAINS = Map.ofEntries(
             Map.entry("keys", PermissionDomain.KV),
             Map.entry("expires", PermissionDomain.KV),
@@ -34,12 +37,18 @@ public final class InfoPermissionFilter {
         }
         Map<Object, Object> visible = new LinkedHashMap<>();
         fields.forEach((name, value) -> {
-            PermissionDomain domain =
-                    DATABASE.matcher(name.toString()).matches() ? PermissionDomain.KV : DOMAINS.get(name);
-            if (domain == null || permissions.allowsAll(domain, Permission.READ)) {
+            if (isVisible(name.toString(), permissions)) {
                 visible.put(name, value instanceof Map<?, ?> section ? visible(section, permissions) : value);
             }
         });
         return visible;
+    }
+
+    private static boolean isVisible(String name, EffectivePermissions permissions) {
+        if (name.equals(DATA_FOLDER)) {
+            return permissions.allowsAll(PermissionDomain.ADMIN, Permission.ADMIN);
+        }
+        PermissionDomain domain = DATABASE.matcher(name).matches() ? PermissionDomain.KV : DOMAINS.get(name);
+        return domain == null || permissions.allowsAll(domain, Permission.READ);
     }
 }

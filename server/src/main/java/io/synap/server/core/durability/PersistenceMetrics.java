@@ -5,6 +5,7 @@ import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.undo.UndoStatus;
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.RequestMetricSource;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of the log and the snapshots. Thread-safe. */
+/** The metrics of the log, the snapshots and the undo archive. Thread-safe. */
 public final class PersistenceMetrics implements RequestMetricSource {
     private static final String FSYNC = "log.fsync";
 
@@ -67,6 +68,7 @@ public final class PersistenceMetrics implements RequestMetricSource {
             collectLog(families, persistence);
             collectSnapshots(families, persistence);
             collectStorage(families, persistence);
+            collectUndo(families, persistence.undo().status());
         }
     }
 
@@ -118,6 +120,18 @@ public final class PersistenceMetrics implements RequestMetricSource {
                 "snapshots_failing",
                 "1 while snapshots fail repeatedly, so that the operation log grows, otherwise 0.",
                 points -> points.add(nodePersistence.snapshots().isFailing() ? 1 : 0));
+    }
+
+    private static void collectUndo(MetricFamilies families, UndoStatus undo) {
+        families.gauge(
+                "undo_earliest_timestamp_seconds",
+                "The earliest time to which this server's data can be restored, in seconds since 1970; 0 if there is"
+                        + " no undo window.",
+                points -> points.add(undo.earliestWallMillis().orElse(0) / 1000.0));
+        families.gauge(
+                "undo_bytes",
+                "Bytes of the undo archive on disk, which are freed when the disk fills.",
+                points -> points.add(undo.bytes()));
     }
 
     /** Repeats log and snapshot metrics under the names that dashboards of other stores use. */

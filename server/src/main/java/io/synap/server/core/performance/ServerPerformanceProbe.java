@@ -3,6 +3,7 @@ package io.synap.server.core.performance;
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.replication.NodePersistence;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.metrics.HistogramSnapshot;
 import io.synap.server.core.metrics.MetricSourceRegistry;
@@ -13,7 +14,6 @@ import io.synap.server.core.node.DataNode;
 import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,21 +25,21 @@ import java.util.concurrent.TimeUnit;
 public final class ServerPerformanceProbe implements PerformanceProbe {
     private final MetricSourceRegistry metricSources;
     private final DataNode node;
-    private final Optional<Path> dataFolder;
+    private final Optional<NodePersistence> persistence;
     private final List<Long> loopThreads = new CopyOnWriteArrayList<>();
     private final long startNanos = System.nanoTime();
     /** Limit hits are counted per process, which may have run another server before. */
     private final long refusedWritesAtStart = refusedWrites();
 
-    /** @param dataFolder empty without persistence */
+    /** @param persistence empty if it is disabled */
     public ServerPerformanceProbe(
             MetricSourceRegistry metricSources,
             DataNode node,
             Iterable<EventExecutor> loops,
-            Optional<Path> dataFolder) {
+            Optional<NodePersistence> persistence) {
         this.metricSources = metricSources;
         this.node = node;
-        this.dataFolder = dataFolder;
+        this.persistence = persistence;
         loops.forEach(loop ->
                 loop.execute(() -> loopThreads.add(Thread.currentThread().threadId())));
     }
@@ -83,7 +83,7 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
                 new Usage(ProcessMetrics.residentBytes(), system.getTotalMemorySize()),
                 showsMessages ? messages : allData,
                 evictsKeys && !showsMessages,
-                dataFolder.map(folder -> disk(folder.toFile())).orElse(Usage.NONE));
+                persistence.map(ServerPerformanceProbe::disk).orElse(Usage.NONE));
     }
 
     /** Returns the duration histograms of the operations that have run, by name. */
@@ -101,10 +101,12 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
 
     /**
      * Returns the disk usage as {@code df} counts it: blocks that are reserved for root are neither used nor available.
+     * The undo archive counts as available, because it yields its space.
      */
-    private static Usage disk(File folder) {
+    private static Usage disk(NodePersistence persistence) {
+        File folder = persistence.directory().toFile();
         long used = folder.getTotalSpace() - folder.getFreeSpace();
-        return new Usage(used, used + folder.getUsableSpace());
+        return new Usage(Math.max(0, used - persistence.undo().status().bytes()), used + folder.getUsableSpace());
     }
 
     @Override

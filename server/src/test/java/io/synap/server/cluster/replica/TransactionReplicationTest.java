@@ -55,7 +55,7 @@ class TransactionReplicationTest {
             byte[] watermark = Files.readAllBytes(folder.resolve("first").resolve(WalWatermark.NAME));
             setAll(client, "2", "the torn end");
             try (Stream<Path> files = Files.list(folder.resolve("first"))) {
-                for (Path file : files.sorted().toList()) {
+                for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
                     byte[] bytes = Files.readAllBytes(file);
                     int end = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("the torn end");
                     Arrays.fill(bytes, end < 0 ? bytes.length : end, bytes.length, (byte) 0);

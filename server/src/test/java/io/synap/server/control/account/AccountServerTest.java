@@ -227,6 +227,17 @@ final class AccountServerTest {
     }
 
     @Test
+    void onlyAdministratorsSeeTheDataFolder() throws Exception {
+        ask("POST", "/auth/users", ADMIN, """
+            {'username':'ann','password':'correct horse','permissions':[{'resource':'kv:*','actions':['read']}]}\
+            """);
+        JsonNode undo = ask("GET", "/info", basic("ann", "correct horse"), "").get("undo");
+        assertThat(undo.fieldNames()).toIterable().containsExactly("earliest_ms", "bytes", "window_ms");
+        assertThat(ask("GET", "/info", ADMIN, "").at("/undo/data_folder").asText())
+                .isEqualTo(folder.resolve("data").toString());
+    }
+
+    @Test
     void redriveProgressIsPublishedOnlyIfCallerMayWriteToTheProgressStream() throws Exception {
         ask("POST", "/auth/users", ADMIN, """
             {'username':'ann','password':'correct horse','permissions':[
