@@ -9,6 +9,7 @@ import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.undo.UndoFolder;
 import io.synap.replication.undo.UndoSource;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
@@ -76,7 +77,8 @@ final class UndoWindowTest {
 
     @Test
     void eachMemberOfAClusterKeepsAndReportsItsOwnArchive() throws Exception {
-        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
+                TestHttpClient http = new TestHttpClient()) {
             String follower = cluster.followers().getFirst();
             for (int i = 0; i < 3; i++) {
                 var _ = cluster.call(follower, "kv.set", "{'key':'k','value':'v'}");
@@ -87,7 +89,7 @@ final class UndoWindowTest {
                         .get();
             }
 
-            JsonNode status = cluster.call(follower, "info", "{'section':'undo'}");
+            JsonNode status = http.ask(cluster.member(follower), ThreeVoterCluster.KEY, STATUS);
             Path data = Path.of(status.get("data_folder").asText());
             assertThat(data).isEqualTo(cluster.member(follower).persistence().directory());
             assertThat(archivedSnapshots(data)).hasSize(1);
