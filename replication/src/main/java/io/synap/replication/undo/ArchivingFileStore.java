@@ -32,7 +32,7 @@ final class ArchivingFileStore extends ForwardingFileStore {
 
     @Override
     public long freeBytes(Path folder) throws IOException {
-        return archive.status().bytes() > 0 && sharesDisk(folder)
+        return archive.bytes() > 0 && sharesDisk(folder)
                 ? archive.availableBytes(folder)
                 : super.freeBytes(folder);
     }
@@ -48,10 +48,11 @@ final class ArchivingFileStore extends ForwardingFileStore {
     @Override
     public FileHandle create(Path file) throws IOException {
         while (true) {
+            long archivedBytes = archive.bytes();
             try {
                 return new Handle(file, super.create(file));
             } catch (IOException e) {
-                reclaimOrThrow(file, e);
+                reclaimOrThrow(file, archivedBytes, e);
             }
         }
     }
@@ -65,12 +66,12 @@ final class ArchivingFileStore extends ForwardingFileStore {
         return folder.equals(directory) || isSameFileSystem(directory, folder);
     }
 
-    private void reclaimOrThrow(Path file, IOException failure) throws IOException {
+    private void reclaimOrThrow(Path file, long archivedBytes, IOException failure) throws IOException {
         boolean mayRetry;
         try {
             mayRetry = FileErrors.isFull(failure)
                     && sharesDisk(Objects.requireNonNullElse(file.getParent(), directory))
-                    && archive.reclaim();
+                    && archive.reclaim(archivedBytes);
         } catch (IOException e) {
             failure.addSuppressed(e);
             throw failure;
@@ -92,11 +93,12 @@ final class ArchivingFileStore extends ForwardingFileStore {
         @Override
         public void write(long position, long address, long length) throws IOException {
             while (true) {
+                long archivedBytes = archive.bytes();
                 try {
                     file.write(position, address, length);
                     return;
                 } catch (IOException e) {
-                    reclaimOrThrow(path, e);
+                    reclaimOrThrow(path, archivedBytes, e);
                 }
             }
         }
@@ -104,11 +106,12 @@ final class ArchivingFileStore extends ForwardingFileStore {
         @Override
         public void allocate(long size) throws IOException {
             while (true) {
+                long archivedBytes = archive.bytes();
                 try {
                     file.allocate(size);
                     return;
                 } catch (IOException e) {
-                    reclaimOrThrow(path, e);
+                    reclaimOrThrow(path, archivedBytes, e);
                 }
             }
         }

@@ -153,7 +153,7 @@ public final class UndoArchive implements AutoCloseable {
                 hasUnsyncedHistory.set(true);
             }
         } catch (IOException e) {
-            LOG.warn("{} cannot be kept in {}, which shortens the undo window: {}", file, archived.path(), e.toString());
+            LOG.warn("{} cannot be archived, which shortens the undo window: {}", file, e.toString());
             // The next scan notices a missing snapshot or segment, but not a missing history file.
             oldestBaseNumber = historyId == null ? oldestBaseNumber : liveNumber;
         }
@@ -173,11 +173,18 @@ public final class UndoArchive implements AutoCloseable {
         }
     }
 
-    /** Frees disk space for a write that has found none, and returns whether there was anything to delete. */
-    synchronized boolean reclaim() throws IOException {
-        long bytesBefore = bytes;
+    long bytes() {
+        return bytes;
+    }
+
+    /**
+     * Frees disk space for a write that has found none, and returns whether the write may find some now.
+     *
+     * @param bytesBefore the archive's size before the write, because another thread may have freed the space since
+     */
+    synchronized boolean reclaim(long bytesBefore) throws IOException {
         try {
-            if (bytesBefore > 0) {
+            if (bytes > 0) {
                 prune();
             }
         } catch (IOException e) {
@@ -239,8 +246,11 @@ public final class UndoArchive implements AutoCloseable {
     private boolean deleteAll() throws IOException {
         oldestBaseNumber = oldestLiveNumber();
         earliestWallMillis = OptionalLong.empty();
-        bytes = 0;
-        return archived.clear();
+        try {
+            return archived.clear();
+        } finally {
+            bytes = 0;
+        }
     }
 
     private long oldestLiveNumber() {

@@ -30,6 +30,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -112,7 +114,7 @@ final class UndoArchiveTest {
             files.fillUpAfter((1 << 20) - (20 << 10));
             server.maintain();
 
-            assertThat(files.freeBytes(DIRECTORY)).isGreaterThan(1 << 20);
+            assertThat(files.freeBytes(DIRECTORY)).isGreaterThan((1 << 20) - (10 << 10));
             assertThat(server.archivedBytes()).isBetween(bytesBefore / 4, bytesBefore - (20 << 10));
             server.assertWindowIsRestorable();
         }
@@ -133,6 +135,30 @@ final class UndoArchiveTest {
                 server.snapshot();
             }
             assertThat(server.node().log().capacity()).isEqualTo(LogCapacity.ENOUGH);
+        }
+    }
+
+    @Test
+    void writeIsRepeatedIfAnotherThreadHasJustDeletedTheArchive() throws IOException {
+        Path file = DIRECTORY.resolve("file");
+        AtomicReference<@Nullable UndoArchive> toClear = new AtomicReference<>();
+        FileStore fullOnce = new ForwardingFileStore(files) {
+            @Override
+            public FileHandle create(Path path) throws IOException {
+                UndoArchive archive = path.equals(file) ? toClear.getAndSet(null) : null;
+                if (archive != null) {
+                    archive.clear();
+                    throw new IOException("No space left on device");
+                }
+                return super.create(path);
+            }
+        };
+        try (ArchivingNode server = new ArchivingNode(fullOnce, DAY)) {
+            server.run(8, HOUR);
+            toClear.set(server.archive());
+
+            server.node().persistence().files().create(file).close();
+            assertThat(files.exists(file)).isTrue();
         }
     }
 

@@ -176,13 +176,17 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             ReplicaRegistry replicas = connectReplication(node, persistence, storage, replicatedLog);
-            persistence.undo().setOptions(undoOptions(config, files));
-            persistence.undo().start(node.time()::clusterTime);
+            startUndoArchive(config, persistence, node);
             return new NodeStorage(engine, persistence, node, storage, replicaOf, replicatedLog, replicas);
         } catch (IOException | RuntimeException e) {
             closeAfterFailure(e, engine, persistence, replicatedLog);
             throw e;
         }
+    }
+
+    private static void startUndoArchive(SynapConfig config, NodePersistence persistence, DataNode node) {
+        persistence.undo().setOptions(undoOptions(config, persistence.files()));
+        persistence.undo().start(node.time()::clusterTime);
     }
 
     private static ReplicaRegistry connectReplication(
