@@ -97,7 +97,8 @@ record ClockOffsets(List<Period> periods) {
     private static void mergeClosest(List<Period> periods) {
         int second = IntStream.range(2, periods.size() - 1)
                 .boxed()
-                .min(Comparator.comparingLong(i -> change(periods, i - 1) + change(periods, i) + change(periods, i + 1)))
+                .min(Comparator.comparingLong(
+                        i -> change(periods, i - 1) + change(periods, i) + change(periods, i + 1)))
                 .orElseThrow();
         Period removed = periods.remove(second);
         Period first = periods.get(second - 1);
