@@ -29,6 +29,7 @@ import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
+import io.synap.replication.undo.UndoOptions;
 import io.synap.server.cluster.promotion.PromotionApplier;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.sharding.ShardGroupScope;
@@ -175,11 +176,17 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.log().retentionHolds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             ReplicaRegistry replicas = connectReplication(node, persistence, storage, replicatedLog);
+            startUndoArchive(config, persistence, node);
             return new NodeStorage(engine, persistence, node, storage, replicaOf, replicatedLog, replicas);
         } catch (IOException | RuntimeException e) {
             closeAfterFailure(e, engine, persistence, replicatedLog);
             throw e;
         }
+    }
+
+    private static void startUndoArchive(SynapConfig config, NodePersistence persistence, DataNode node) {
+        persistence.undo().setOptions(undoOptions(config, persistence.files()));
+        persistence.undo().start(node.time()::clusterTime);
     }
 
     private static ReplicaRegistry connectReplication(
@@ -462,7 +469,23 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 walOptions(config, replicaOf),
                 snapshotOptions(config),
                 Runtime.getRuntime().availableProcessors(),
-                !replicaOf.isPrimary() || (config.cluster().enabled() && !isBackup));
+                !replicaOf.isPrimary() || (config.cluster().enabled() && !isBackup),
+                HistoryFileStoreOptions.defaults(),
+                undoOptions(config, files));
+    }
+
+    /**
+     * The archive leaves the space that history files and the search index require. The automatic reserve of the former
+     * has its minimum until the data folder exists.
+     */
+    private static UndoOptions undoOptions(SynapConfig config, FileStore files) {
+        PersistenceConfig settings = config.persistence();
+        return new UndoOptions(
+                TimeUnit.SECONDS.toMillis(config.undo().windowSeconds()),
+                config.undo().bytesMax().orElse(0),
+                Math.max(
+                        settings.history().diskReserveBytes(files.totalBytes(settings.dir())),
+                        config.logs().indexFreeBytesMin()));
     }
 
     private static WalOptions walOptions(SynapConfig config, ReplicaOfState replicaOf) {
@@ -511,6 +534,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
             persistence.snapshots().setOptions(snapshotOptions(config));
+            persistence.undo().setOptions(undoOptions(config, persistence.files()));
             node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
             node.history().setDefaultMemoryBytes(config.persistence().history().roomMemoryBytes());
             persistence.historyFiles().setOptions(historyOptions(config, persistence));
