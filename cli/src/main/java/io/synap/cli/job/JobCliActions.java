@@ -16,6 +16,7 @@ import io.synap.client.job.Jobs;
 import io.synap.client.job.RunOptions;
 import io.synap.client.queue.WaitingReason;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -32,7 +33,7 @@ final class JobCliActions {
     static final CliParameter<String> KEY =
             CliParameter.text("--once KEY", "key", "Idempotency key: publish nothing if a job with this key is known.");
     static final CliParameter<String> RUN_AT = CliParameter.text(
-            "--run-at TIME", "", "When to run, in local time unless it has a zone: " + RunAtParser.EXAMPLES + ".");
+            "--run-at TIME", "", "When to run, in local time unless it has a zone: " + Times.FUTURE_EXAMPLES + ".");
     static final CliParameter<String> REPLACE =
             CliParameter.text("--replace KEY", "key", "Replace the waiting job with this key, and restart the delay.");
     static final CliParameter<Duration> DELAY_MAX = CliParameter.time(
@@ -98,7 +99,7 @@ final class JobCliActions {
         try {
             return invocation
                     .find(RUN_AT)
-                    .map(text -> RunAtParser.parse(text, ZonedDateTime.now(ZoneId.systemDefault())));
+                    .map(text -> Times.parseFuture(text, ZonedDateTime.now(ZoneId.systemDefault())));
         } catch (IllegalArgumentException e) {
             throw invocation.usageError("--run-at: " + e.getMessage());
         }

@@ -1,15 +1,16 @@
-package io.synap.cli.job;
+package io.synap.protocol.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class RunAtParserTest {
+final class TimesTest {
     /** Summer time begins in the following night. */
     private static final ZonedDateTime NOW = ZonedDateTime.parse("2030-03-30T12:00+01:00[Europe/Berlin]");
 
@@ -31,7 +32,30 @@ final class RunAtParserTest {
         "+1d, 2030-03-31T11:00:00Z"
     })
     void timeIsReadInTheLocalZoneUnlessItNamesOne(String text, Instant expected) {
-        assertThat(RunAtParser.parse(text, NOW)).isEqualTo(expected);
+        assertThat(Times.parseFuture(text, NOW)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "11:31, 2030-03-30T10:31:00Z",
+        "12:00, 2030-03-30T11:00:00Z",
+        "14:31, 2030-03-29T13:31:00Z",
+        "Yesterday 17:00, 2030-03-29T16:00:00Z",
+        "10m ago, 2030-03-30T10:50:00Z",
+        "1h 30 min ago, 2030-03-30T09:30:00Z",
+        "now, 2030-03-30T11:00:00Z",
+        "1900000000250, 2030-03-17T17:46:40.250Z"
+    })
+    void pastTimeWithoutADayIsItsLastOccurrence(String text, Instant expected) {
+        assertThat(Times.parsePast(text, NOW)).isEqualTo(expected);
+    }
+
+    @Test
+    void formattedTimeHasItsOffsetAndIsParsedBack() {
+        String text = Times.format(1_900_000_000_250L, NOW.getZone());
+
+        assertThat(text).isEqualTo("2030-03-17T18:46:40.250+01:00");
+        assertThat(Times.parsePast(text, NOW).toEpochMilli()).isEqualTo(1_900_000_000_250L);
     }
 
     @ParameterizedTest
@@ -39,7 +63,7 @@ final class RunAtParserTest {
             strings = {"", "soon", "9", "25:00", "9:00 pm", "2030-02-30", "01/02/2030", "1900000000", "in a while"})
     void unclearTimeIsRefusedWithExamples(String text) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> RunAtParser.parse(text, NOW))
+                .isThrownBy(() -> Times.parseFuture(text, NOW))
                 .withMessageContaining("tomorrow 9:00");
     }
 }
