@@ -3,6 +3,7 @@ package io.synap.replication.backup;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
+import io.synap.replication.backup.ParallelSteps.Step;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.BackupInventoryFile;
@@ -13,6 +14,10 @@ import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.log.CommittedEntryApplier.RecordSink;
+import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalEndState;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
@@ -20,6 +25,7 @@ import io.synap.replication.log.WalScanResult;
 import io.synap.replication.log.WalScanner;
 import io.synap.replication.log.WalSnapshotTrimmer;
 import io.synap.replication.log.WalWatermark;
+import io.synap.replication.raft.RaftLogTail;
 import io.synap.replication.segment.LiveWalSegment;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
@@ -52,9 +58,9 @@ import java.util.stream.Collectors;
  * one thread.
  */
 final class BackupCopyJob {
-    /** A file operation that can block on the disk. */
-    private interface Step {
-        void run() throws IOException;
+    /** Passes log records to a sink, in order. */
+    interface RecordSource {
+        void forEach(RecordSink sink) throws IOException;
     }
 
     /** Runs a step, directly or with a timeout. The file is only named in the timeout's message. */
@@ -101,15 +107,10 @@ final class BackupCopyJob {
      * @return the snapshot and log range that hold the source's data
      */
     RepairPlan verifySourceAndInheritGaps() throws IOException {
-        return verifyAndInheritGaps(source);
-    }
-
-    /** Like {@link #verifySourceAndInheritGaps}, for one of several folders that are merged. */
-    RepairPlan verifyAndInheritGaps(Path folder) throws IOException {
-        IntegrityReport report = doctor(files).examineUnlocked(folder);
+        IntegrityReport report = doctor(files).examineUnlocked(source);
         report.gaps().forEach(this::markIncomplete);
-        RepairPlan content = requireUndamaged(folder, report);
-        isAppliedOnly |= ManifestFile.read(files, folder).isCopy() && BackupInventoryFile.isAppliedOnly(files, folder);
+        RepairPlan content = requireUndamaged(source, report);
+        isAppliedOnly |= ManifestFile.read(files, source).isCopy() && BackupInventoryFile.isAppliedOnly(files, source);
         return content;
     }
 
@@ -131,13 +132,20 @@ final class BackupCopyJob {
         addWarning(gap);
     }
 
+    RestorePoint.Limits limits() {
+        return new RestorePoint.Limits(List.copyOf(gaps), List.copyOf(warnings), isAppliedOnly);
+    }
+
     private boolean isComplete() {
         return gaps.isEmpty() && !lacksHistory;
     }
 
-    /** Deletes an incomplete copy, and fails. Its directory stays marked as unfinished, so no server starts on it. */
-    void discardAndFailIfIncomplete() throws IOException {
-        if (!isComplete()) {
+    /**
+     * Deletes an incomplete copy and fails, unless it is allowed. Its directory stays marked as unfinished, so no server
+     * starts on it.
+     */
+    void discardAndFailIfIncomplete(boolean allowsIncomplete) throws IOException {
+        if (!isComplete() && !allowsIncomplete) {
             resetTarget();
             String listed = warnings.stream().limit(LISTED_WARNINGS_MAX).collect(Collectors.joining("\n"));
             String more = warnings.size() > LISTED_WARNINGS_MAX
@@ -151,7 +159,13 @@ final class BackupCopyJob {
     /** The first step: copies the snapshots, and the log up to {@code end}. */
     void copySnapshotsAndLog(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         resetTarget();
-        for (SnapshotInfo snapshot : manifest.snapshots()) {
+        copyDataFiles(manifest.snapshots(), segments, end);
+        copyIfPresent(RequiredHistoryFileList.NAME);
+    }
+
+    /** Copies the snapshots, the log up to {@code end}, the clock and the feature level. */
+    void copyDataFiles(List<SnapshotInfo> snapshots, List<Long> segments, WalPosition end) throws IOException {
+        for (SnapshotInfo snapshot : snapshots) {
             copyFile(snapshot.fileName(), Long.MAX_VALUE);
         }
         for (long number : segments) {
@@ -160,11 +174,43 @@ final class BackupCopyJob {
                 copyFile(name, number == end.segment() ? end.offset() : Long.MAX_VALUE);
             }
         }
-        for (String name : EXTRA_FILES) {
-            if (files.exists(source.resolve(name))) {
-                copyFile(name, Long.MAX_VALUE);
-            }
+        copyIfPresent(PersistedClock.NAME);
+        copyIfPresent(FeatureLevelFile.NAME);
+    }
+
+    private void copyIfPresent(String name) throws IOException {
+        if (files.exists(source.resolve(name))) {
+            copyFile(name, Long.MAX_VALUE);
         }
+    }
+
+    /**
+     * Appends records to the copied log, and returns its manifest. They get their own replication history, because the
+     * source may have other operations in their place.
+     */
+    StorageManifest appendRecords(
+            StorageManifest manifest, RepairPlan copied, RecordSource records, Clock clock, RandomGenerator random)
+            throws IOException {
+        ReplicationHistoryId history = ReplicationHistoryId.random(random);
+        OperationLog log = WalFiles.open(
+                files,
+                target,
+                RaftLogTail.LOG_OPTIONS,
+                history,
+                copied.end().segment() + 1,
+                List.of(),
+                copied.keptSequences(),
+                clock,
+                random);
+        try (log) {
+            records.forEach(record -> {
+                log.awaitCapacity(record.bytes());
+                var _ = log.append(record);
+            });
+        }
+        addLaterSegmentsToTotals(copied.end().segment());
+        return manifest.branched(history, copied.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis())
+                .withSegmentAtLeast(log.writtenFilePosition().segment());
     }
 
     /**
@@ -217,7 +263,7 @@ final class BackupCopyJob {
         if (!sourceFiles.isEmpty()) {
             files.createDirectories(targetHistory.path());
             for (HistoryFileId fileId : sourceFiles) {
-                runner.run(sourceHistory.path(fileId), () -> copyHistoryFile(sourceHistory, fileId));
+                runner.run(sourceHistory.path(fileId), () -> copyHistoryFile(fileId));
             }
             targetHistory.sync();
         }
@@ -231,22 +277,8 @@ final class BackupCopyJob {
         }
     }
 
-    /** Copies those history files of a folder that the target lacks, and verifies them. */
-    void addHistoryOf(Path folder) throws IOException {
-        HistoryFolder history = new HistoryFolder(files, folder);
-        for (HistoryFileId fileId : history.list()) {
-            files.createDirectories(targetHistory.path());
-            if (!files.exists(targetHistory.path(fileId))) {
-                copyHistoryFile(history, fileId);
-            }
-        }
-        if (files.exists(targetHistory.path())) {
-            targetHistory.sync();
-        }
-    }
-
-    private void copyHistoryFile(HistoryFolder history, HistoryFileId fileId) throws IOException {
-        Path from = history.path(fileId);
+    private void copyHistoryFile(HistoryFileId fileId) throws IOException {
+        Path from = sourceHistory.path(fileId);
         Path to = targetHistory.path(fileId);
         // A hard link shares the damage of its original. Only a backup inside the data directory, which is yet to be
         // copied elsewhere, saves the disk space.
@@ -259,7 +291,7 @@ final class BackupCopyJob {
         } catch (IOException e) {
             try {
                 // If the source is corrupt too, record the loss and continue. Otherwise the copying itself has failed.
-                var _ = history.verify(fileId);
+                var _ = sourceHistory.verify(fileId);
             } catch (CorruptDataException sourceCorruption) {
                 recordLostHistoryFile(sourceCorruption.describe());
                 return;
@@ -299,6 +331,17 @@ final class BackupCopyJob {
         if (manifest.isCopy()) {
             BackupInventoryFile.write(files, target, content.keptSequences(), extraFiles, gaps, isAppliedOnly);
         }
+        return finish(content);
+    }
+
+    /** The last step of a restore that has verified its files itself. */
+    BackupReport writeManifestOfVerifiedCopy(StorageManifest manifest, RepairPlan content) throws IOException {
+        files.syncDirectory(target);
+        ManifestFile.write(files, target, manifest);
+        return finish(content);
+    }
+
+    private BackupReport finish(RepairPlan content) throws IOException {
         files.delete(unfinishedMarker());
         files.syncDirectory(target);
         String scope = isAppliedOnly ? "only applied writes" : "";

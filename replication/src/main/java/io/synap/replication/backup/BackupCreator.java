@@ -8,11 +8,7 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
-import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.RaftLogTail;
@@ -155,8 +151,11 @@ public final class BackupCreator {
             // This first pass only counts the unapplied Raft entries and detects damage.
             RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.keptSequences(), _ -> {});
             if (tail.operations() > 0) {
-                manifest = appendTail(directory, files, target, manifest, plan);
-                job.addLaterSegmentsToTotals(plan.end().segment());
+                BackupCopyJob.RecordSource records = sink -> {
+                    var _ = RaftLogTail.read(files, directory, plan.keptSequences(), sink);
+                };
+                manifest = job.appendRecords(manifest, plan, records, Clock.systemUTC(), new SecureRandom())
+                        .copied();
             }
             tail.warnings().forEach(job::addWarning);
             if (!tail.damage().isEmpty()) {
@@ -182,36 +181,6 @@ public final class BackupCreator {
         } catch (CorruptDataException e) {
             job.markIncomplete("it is unknown whether the source had completed its full sync: " + e.describe());
         }
-    }
-
-    /**
-     * Appends the unapplied Raft entries to the backup's log. They get their own replication history, because the
-     * cluster may have committed other operations instead.
-     */
-    private static StorageManifest appendTail(
-            Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan) throws IOException {
-        SecureRandom random = new SecureRandom();
-        Clock clock = Clock.systemUTC();
-        ReplicationHistoryId history = ReplicationHistoryId.random(random);
-        OperationLog log = WalFiles.open(
-                files,
-                target,
-                RaftLogTail.LOG_OPTIONS,
-                history,
-                plan.end().segment() + 1,
-                List.of(),
-                plan.keptSequences(),
-                clock,
-                random);
-        try (log) {
-            var _ = RaftLogTail.read(files, directory, plan.keptSequences(), record -> {
-                log.awaitCapacity(record.bytes());
-                var _ = log.append(record);
-            });
-        }
-        return copied.branched(history, plan.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis())
-                .withSegmentAtLeast(log.writtenFilePosition().segment())
-                .copied();
     }
 
     private static <T> T await(Future<T> work) throws IOException {

@@ -60,9 +60,7 @@ public final class BackupRestorer {
             refuseReplicatedData(files, directory);
             job.copySnapshotsAndLog(restored, segments, content.end());
             job.copyHistory(_ -> true);
-            if (!allowsIncomplete) {
-                job.discardAndFailIfIncomplete();
-            }
+            job.discardAndFailIfIncomplete(allowsIncomplete);
             return job.writeManifestAndVerify(restored);
         }
     }

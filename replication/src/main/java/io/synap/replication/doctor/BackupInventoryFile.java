@@ -65,7 +65,8 @@ public final class BackupInventoryFile {
     }
 
     /** Compares a backup with its inventory, and returns a description of each missing part. */
-    static List<String> gaps(FileStore files, Path backup, ShardSequenceVector actualSequences) throws IOException {
+    public static List<String> gaps(FileStore files, Path backup, ShardSequenceVector actualSequences)
+            throws IOException {
         List<String> lines;
         try {
             lines = read(files, backup);

@@ -54,6 +54,12 @@ public final class WalScanner {
 
     private boolean sawCloseRecord;
     private long operationCount;
+    private long closedMillis;
+
+    // The scan stops before the first record with operations after this time, and at this position.
+    private long untilMillis = Long.MAX_VALUE;
+    private WalPosition limit = new WalPosition(Long.MAX_VALUE, 0);
+    private boolean hasStoppedEarly;
 
     public WalScanner(FileStore files, Path directory, WalRecordVisitor visitor) {
         this.files = files;
@@ -76,7 +82,8 @@ public final class WalScanner {
         if (endState == null) {
             endState = intactEndState();
         }
-        if (!(endState instanceof WalEndState.Broken)
+        if (!hasStoppedEarly
+                && !(endState instanceof WalEndState.Broken)
                 && WalWatermark.read(files, directory).isAfter(end)) {
             endState = truncatedEndState(endState);
         }
@@ -88,6 +95,38 @@ public final class WalScanner {
                 operationCount,
                 List.copyOf(histories),
                 endState);
+    }
+
+    /** Scans up to the first record whose operations have a later time. Such a prefix counts as an unclosed log. */
+    public WalScanResult scanUntil(List<Long> segmentNumbers, long stateMillis) throws IOException {
+        untilMillis = stateMillis;
+        return scan(segmentNumbers);
+    }
+
+    /** Whether {@link #scanUntil} has found a later record. */
+    public boolean hasStoppedAtLaterRecord() {
+        return hasStoppedEarly;
+    }
+
+    /** The wall time at which the log was closed, if the scan has ended with {@link WalEndState.Closed}. */
+    public long closedMillis() {
+        return closedMillis;
+    }
+
+    /**
+     * Scans up to the end of an earlier scan. The log may have grown since.
+     *
+     * @throws IOException also if it no longer reaches that position
+     */
+    public void scanAgain(List<Long> segmentNumbers, WalPosition earlierEnd) throws IOException {
+        limit = earlierEnd;
+        WalEndState endState = scan(segmentNumbers).endState();
+        if (earlierEnd.isAfter(end)) {
+            throw new IOException(directory + " is damaged: "
+                    + (endState instanceof WalEndState.Broken broken
+                            ? broken.corruption().describe()
+                            : "its log has lost its last operations"));
+        }
     }
 
     private WalEndState intactEndState() {
@@ -125,6 +164,10 @@ public final class WalScanner {
             @Nullable WalEndState failure = null;
             boolean first = true;
             while (failure == null && outcome == WalSegmentReader.Outcome.RECORD) {
+                if (isAfterRequestedRange(reader)) {
+                    hasStoppedEarly = true;
+                    return new WalEndState.Unclosed();
+                }
                 failure = first ? readStartRecord(reader, laterSegments) : readRecord(reader, laterSegments);
                 first = false;
                 if (failure == null) {
@@ -141,6 +184,12 @@ public final class WalScanner {
             corruptionScanner.scanSegments(laterSegments);
             return corruptionScanner.classifyAsBroken(e.file(), new WalPosition(number, 0), e.problem());
         }
+    }
+
+    private boolean isAfterRequestedRange(WalSegmentReader reader) throws IOException {
+        long record = reader.record();
+        return (WalRecordFormat.time(record) > untilMillis && WalRecordFormat.type(record) == WalRecordFormat.OPERATIONS)
+                || (reader.header().number() == limit.segment() && reader.offset() >= limit.offset());
     }
 
     private WalEndState checksumMismatchEndState(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
@@ -227,6 +276,7 @@ public final class WalScanner {
     /** Reads the record of a clean shutdown. Returns a description of the problem, or null. */
     private @Nullable String readClose(long recordAddress) {
         advanceSyncedPosition(WalRecordFormat.synced(recordAddress));
+        closedMillis = WalRecordFormat.time(recordAddress);
         sawCloseRecord = Arrays.equals(WalRecordFormat.sequences(recordAddress), sequences);
         return sawCloseRecord ? null : "the end of the log has different sequences";
     }

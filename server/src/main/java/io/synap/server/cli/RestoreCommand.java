@@ -1,19 +1,30 @@
 package io.synap.server.cli;
 
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.text.Times;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.backup.ClusterBackup;
+import io.synap.replication.backup.RestorePoint;
+import io.synap.replication.backup.RestorePointCopier;
+import io.synap.replication.backup.RestorePointFinder;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.cluster.backup.ClusterRestorer;
+import io.synap.server.cluster.backup.PointInTimeSources;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.ClusterConfig;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,14 +41,27 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Installs a backup as a data directory. */
+/** Fills a data directory from a backup, or with the state of data directories at a point in time. */
 @Command(
         name = "restore",
-        description = "Verify a backup and install it as an empty data directory.",
+        description = "Fill an empty data directory from a backup, or with the state at a point in time.",
         mixinStandardHelpOptions = true)
 final class RestoreCommand implements Callable<Integer> {
+    /** A running server can delete the files of the chosen snapshot during the copy. */
+    private static final int ATTEMPTS_MAX = 3;
+
+    private final FileStore files = new DiskFileStore();
+    private final Clock clock = Clock.systemDefaultZone();
+
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();
+
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            description = "Restore the state at this time, in local time unless it has a zone: " + Times.PAST_EXAMPLES
+                    + ".")
+    private Optional<String> until = Optional.empty();
 
     @Option(
             names = "--allow-incomplete",
@@ -47,7 +71,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--nodes",
             paramLabel = "NAME@HOST:PORT,...",
-            description = "For a cluster backup: the cluster.nodes of a restored shard group. Repeat it for the"
+            description = "For a whole cluster: the cluster.nodes of a restored shard group. Repeat it for the"
                     + " groups 1, 2 and so on. Without it, this directory gets all shards.")
     private List<String> nodes = new ArrayList<>();
 
@@ -62,41 +86,111 @@ final class RestoreCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "BACKUP", description = "The backup's folder.")
-    private Path backup = Path.of("");
+    @Parameters(
+            paramLabel = "SOURCE",
+            arity = "1..*",
+            description = "A backup. With --until also the data directory of a running or stopped server, or one for"
+                    + " each shard group.")
+    private List<Path> sources = new ArrayList<>();
 
     @Override
     public Integer call() throws Exception {
-        DataDirectoryChecks.refuseFile(backup);
-        FileStore files = new DiskFileStore();
+        for (Path source : sources) {
+            DataDirectoryChecks.refuseFile(source);
+        }
+        if (until.isPresent()) {
+            restoreUntil(parseTime(until.get()));
+        } else if (sources.size() > 1) {
+            throw usageError("several sources need --until");
+        } else {
+            restoreBackup(sources.getFirst());
+        }
+        return ServerExitCodes.OK;
+    }
+
+    private void restoreBackup(Path backup) throws IOException {
         if (ClusterBackup.exists(files, backup)) {
-            restoreCluster(files, ClusterBackup.read(files, backup));
-            return ServerExitCodes.OK;
+            ClusterRestorer.Source source = ClusterRestorer.Source.of(files, ClusterBackup.read(files, backup));
+            restoreCluster(source, new ArrayList<>(clusterTargets()));
+            return;
         }
         if (hasGroupOptions()) {
-            throw usageError("--group, --all-groups and --nodes need a folder that 'backup --cluster' has completed");
+            throw usageError("--group, --all-groups and --nodes need --until, or a folder that 'backup --cluster' has"
+                    + " completed");
         }
         DataDirectoryChecks.refuseUnrelatedFolder(backup);
         BackupReport report = BackupRestorer.restore(
-                backup,
-                options.load().persistence().dir(),
-                files,
-                Clock.systemUTC(),
-                new SecureRandom(),
-                allowsIncomplete);
+                backup, options.load().persistence().dir(), files, clock, new SecureRandom(), allowsIncomplete);
         BackupCommand.print(ShardGroupScope.addTo(report));
-        return ServerExitCodes.OK;
+    }
+
+    private long parseTime(String text) {
+        try {
+            return Times.parsePast(text, ZonedDateTime.now(clock)).toEpochMilli();
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw usageError("--until: " + e.getMessage());
+        }
+    }
+
+    private void restoreUntil(long untilMillis) throws IOException {
+        List<ClusterRestorer.Target> remaining = new ArrayList<>(clusterTargets());
+        for (Path source : sources) {
+            refuseUnusableSource(source, remaining.getFirst().directory());
+        }
+        for (int attempt = 1; ; attempt++) {
+            try {
+                restoreUntil(untilMillis, remaining);
+                break;
+            } catch (NoSuchFileException e) {
+                if (attempt == ATTEMPTS_MAX) {
+                    throw e;
+                }
+            }
+        }
+        spec.commandLine().getOut().println("Restored the state at " + Times.format(untilMillis, clock.getZone()) + ".");
+    }
+
+    private void refuseUnusableSource(Path source, Path target) throws IOException {
+        if (!Files.isDirectory(source)) {
+            throw new IOException("there is no folder " + source.toAbsolutePath().normalize() + ". Check its name.");
+        }
+        if (Files.exists(target) && Files.isSameFile(source, target)) {
+            throw usageError("the restore would write to its source; name a new folder with --data");
+        }
+        if (!ClusterBackup.exists(files, source)) {
+            DataDirectoryChecks.refuseUnrelatedFolder(source);
+        }
+        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, source);
+    }
+
+    private void restoreUntil(long untilMillis, List<ClusterRestorer.Target> remaining) throws IOException {
+        List<RestorePoint> points = RestorePointFinder.find(files, sources, untilMillis, clock);
+        if (sources.size() > 1 || hasGroupOptions() || ClusterBackup.exists(files, sources.getFirst())) {
+            restoreCluster(PointInTimeSources.combine(points, untilMillis), remaining);
+            return;
+        }
+        RestorePoint point = points.getFirst();
+        String scope = ShardGroupScope.of(point.metadata());
+        SecureRandom random = new SecureRandom();
+        try (StorageEngine engine = ClusterRestorer.newEngine(random)) {
+            BackupCommand.print(new RestorePointCopier(files, point, remaining.getFirst().directory(), clock, random)
+                    .restore(engine, allowsIncomplete)
+                    .withScope(scope));
+        }
     }
 
     private boolean hasGroupOptions() {
         return group.isPresent() || restoresAllGroups || !nodes.isEmpty();
     }
 
-    private void restoreCluster(FileStore files, ClusterBackup source) throws IOException {
-        for (ClusterRestorer.Target target : clusterTargets()) {
+    /** Removes each target from the list when it is restored. */
+    private void restoreCluster(ClusterRestorer.Source source, List<ClusterRestorer.Target> remaining)
+            throws IOException {
+        for (; !remaining.isEmpty(); remaining.removeFirst()) {
+            ClusterRestorer.Target target = remaining.getFirst();
             try {
-                BackupCommand.print(new ClusterRestorer(files, source, target)
-                        .restore(Clock.systemUTC(), new SecureRandom(), allowsIncomplete));
+                BackupCommand.print(
+                        new ClusterRestorer(files, source, target).restore(clock, new SecureRandom(), allowsIncomplete));
             } catch (IOException e) {
                 if (restoresAllGroups && target.group() > ShardGroupTopology.FIRST) {
                     spec.commandLine()
@@ -113,9 +207,8 @@ final class RestoreCommand implements Callable<Integer> {
         if (!nodes.isEmpty() && nodes.size() < source.parts().size()) {
             spec.commandLine()
                     .getOut()
-                    .println(
-                            "The backup's %d shard groups are merged into %d. To keep them apart, give --nodes once for each."
-                                    .formatted(source.parts().size(), nodes.size()));
+                    .println("The %d shard groups are merged into %d. To keep them apart, give --nodes once for each."
+                            .formatted(source.parts().size(), nodes.size()));
         }
     }
 

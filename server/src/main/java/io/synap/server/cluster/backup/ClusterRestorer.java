@@ -17,9 +17,10 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.text.Plural;
 import io.synap.replication.backup.BackupMerger;
+import io.synap.replication.backup.BackupMerger.Selection;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.ClusterBackup;
-import io.synap.replication.backup.ClusterBackup.Part;
+import io.synap.replication.backup.RestorePoint;
 import io.synap.replication.files.FeatureLevelFile;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
@@ -44,10 +45,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Restores a {@link ClusterBackup} as one shard group of another cluster, or as a standalone server. Confined to one
- * thread.
+ * Restores the shard groups of a {@link ClusterBackup} or of {@link PointInTimeSources} as one shard group of another
+ * cluster, or as a standalone server. Confined to one thread.
  *
- * <p>The parts of the backup are assigned to the restored groups round-robin. A group gets the shards of all its parts.
+ * <p>The parts of the source are assigned to the restored groups round-robin. A group gets the shards of all its parts.
  * System records belong to a group, although they are stored in shards, so it gets only those of its first part. The
  * records that identify the original cluster are dropped.
  */
@@ -63,20 +64,49 @@ public final class ClusterRestorer {
         }
     }
 
+    /** Reads the data of a part. It is called only for the parts of the restored group. */
+    @FunctionalInterface
+    public interface PartReader {
+        RestorePoint read() throws IOException;
+    }
+
+    /**
+     * One shard group of the source.
+     *
+     * @param shards the shards that it supplies; bit i is shard i
+     */
+    public record Part(long shards, PartReader reader) {}
+
+    /**
+     * The data of a whole cluster.
+     *
+     * @param id is equal for the commands that restore the groups of one cluster
+     * @param folder names the source in messages
+     * @param parts in the order of the group numbers
+     */
+    public record Source(String id, Path folder, List<Part> parts) {
+        public static Source of(FileStore files, ClusterBackup backup) {
+            List<Part> parts = backup.parts().stream()
+                    .map(part -> new Part(part.shards(), () -> RestorePoint.of(files, backup, part)))
+                    .toList();
+            return new Source(backup.id(), backup.folder(), parts);
+        }
+    }
+
     private final FileStore files;
-    private final ClusterBackup backup;
+    private final Source source;
     private final Target target;
     private final List<Part> parts = new ArrayList<>();
 
     /** The restored group that serves each shard. */
     private final int[] owners = new int[HashSlots.SHARDS];
 
-    public ClusterRestorer(FileStore files, ClusterBackup backup, Target target) {
+    public ClusterRestorer(FileStore files, Source source, Target target) {
         this.files = files;
-        this.backup = backup;
+        this.source = source;
         this.target = target;
-        for (int i = 0; i < backup.parts().size(); i++) {
-            Part part = backup.parts().get(i);
+        for (int i = 0; i < source.parts().size(); i++) {
+            Part part = source.parts().get(i);
             int group = i % target.groupCount() + 1;
             shardsOf(part).forEach(shard -> owners[shard] = group);
             if (group == target.group()) {
@@ -91,39 +121,54 @@ public final class ClusterRestorer {
 
     /** Fills the empty directory. It holds the group's data in memory meanwhile, as its server will. */
     public BackupReport restore(Clock clock, RandomGenerator random, boolean allowsIncomplete) throws IOException {
-        if (target.groupCount() > backup.parts().size()) {
+        if (target.groupCount() > source.parts().size()) {
             throw new IOException(
-                    "the backup has only " + Plural.of(backup.parts().size(), "shard group")
+                    "the source has only " + Plural.of(source.parts().size(), "shard group")
                             + "; restore at most as many, and add further ones with './synap cluster add-group'");
         }
-        int level = highestFeatureLevel();
+        List<Selection> selections = selectShards();
+        int level = highestFeatureLevel(selections);
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, level);
-        EngineOptions options = new EngineOptions(random.nextLong(), LruLfuMode.NONE, EngineOptions.VALUE_BYTES_LIMIT);
-        try (StorageEngine engine = new StorageEngine(options)) {
-            return new BackupMerger(files, backup, target.directory(), engine, clock, random)
-                    .merge(parts, allowsIncomplete, loader -> assemble(engine, loader, level));
+        Map<String, Bytes> records = selections.getFirst().point().metadata().records();
+        try (StorageEngine engine = newEngine(random)) {
+            return new BackupMerger(files, source.folder(), target.directory(), engine, clock, random)
+                    .merge(selections, allowsIncomplete, () -> adjust(engine, records, level));
         }
     }
 
-    private int highestFeatureLevel() throws IOException {
+    /** Returns an empty engine that accepts all stored data. */
+    public static StorageEngine newEngine(RandomGenerator random) {
+        return new StorageEngine(
+                new EngineOptions(random.nextLong(), LruLfuMode.NONE, EngineOptions.VALUE_BYTES_LIMIT));
+    }
+
+    private List<Selection> selectShards() throws IOException {
+        List<Selection> selections = new ArrayList<>();
+        // The first part also supplies the shards of other restored groups, so that its records there keep their
+        // versions.
+        long remaining = -1L;
+        for (Part part : parts.subList(1, parts.size())) {
+            selections.add(new Selection(part.reader().read(), part.shards()));
+            remaining &= ~part.shards();
+        }
+        selections.addFirst(new Selection(parts.getFirst().reader().read(), remaining));
+        return selections;
+    }
+
+    private int highestFeatureLevel(List<Selection> selections) throws IOException {
         int level = 0;
-        for (Part part : parts) {
-            level = Math.max(level, FeatureLevelFile.readIfPresent(files, backup.folderOf(part)));
+        for (Selection selection : selections) {
+            level = Math.max(
+                    level,
+                    FeatureLevelFile.readIfPresent(files, selection.point().folder()));
         }
         return level;
     }
 
-    private void assemble(StorageEngine engine, BackupMerger.Loader loader, int level) throws IOException {
-        // The records of the first part also lie in the shards that it does not serve.
-        loader.load(parts.getFirst(), -1L);
-        Map<String, Bytes> records = recordsOf(engine);
-        for (Part part : parts.subList(1, parts.size())) {
-            shardsOf(part).forEach(index -> withLock(engine.shard(index), Shard::reset));
-            loader.load(part, part.shards());
-        }
+    private void adjust(StorageEngine engine, Map<String, Bytes> records, int level) throws IOException {
         records.keySet().removeIf(name -> ClusterIdentityRecords.contains(name) || name.equals(RebalanceStore.RECORD));
         if (target.groupCount() > 1) {
-            records.putAll(ClusterIdentityRecords.ofRestoredGroup(backup.id(), target.groups(), target.group()));
+            records.putAll(ClusterIdentityRecords.ofRestoredGroup(source.id(), target.groups(), target.group()));
         }
         if (level > 0) {
             records.put(FeatureLevel.RECORD_NAME, Bytes.utf8(Integer.toString(level)));

@@ -1,8 +1,10 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.oplog.Bytes;
+import io.synap.replication.doctor.ShardMetadataReader;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.core.node.DataNode;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -48,6 +50,11 @@ public final class ClusterIdentityRecords {
     /** Returns the records with which a group starts in the cluster of this topology. */
     public static Map<String, Bytes> of(ClusterTopology topology) {
         return Map.of(ClusterTopology.RECORD, Bytes.utf8(topology.encode()));
+    }
+
+    /** Returns the topology in the files of a directory. */
+    public static ClusterTopology topologyOf(ShardMetadataReader metadata) throws IOException {
+        return ClusterTopology.of(metadata.text(ClusterTopology.RECORD));
     }
 
     /** Returns the topology in a node's data, also if the node is a replica. */

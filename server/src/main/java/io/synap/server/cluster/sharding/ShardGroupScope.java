@@ -2,7 +2,7 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.doctor.RepairPlan;
-import io.synap.replication.doctor.SystemRecordReader;
+import io.synap.replication.doctor.ShardMetadataReader;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.config.ClusterConfig;
@@ -22,8 +22,12 @@ public final class ShardGroupScope {
 
     /** Names the group of a backup or of a stopped server's directory; empty if its cluster has no other group. */
     public static String of(Path directory, RepairPlan content) throws IOException {
-        ClusterTopology topology = ClusterTopology.of(
-                SystemRecordReader.read(new DiskFileStore(), directory, content, ClusterTopology.RECORD));
+        return of(ShardMetadataReader.of(new DiskFileStore(), directory, content));
+    }
+
+    /** Names the group of the data that has this metadata; empty if its cluster has no other group. */
+    public static String of(ShardMetadataReader metadata) throws IOException {
+        ClusterTopology topology = ClusterIdentityRecords.topologyOf(metadata);
         return topology.others().isEmpty()
                 ? ""
                 : "only shard group " + topology.self() + ", without " + topology.describeOthers();

@@ -10,9 +10,11 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,21 @@ public final class SharedTopicTable {
         return Bytes.utf8(PREFIX + new String(topic.toArray(), StandardCharsets.UTF_8));
     }
 
+    /** Returns the topics among the system records of a group. */
+    public static List<SharedTopic> topicsIn(Map<String, Bytes> records) throws IOException {
+        List<SharedTopic> found = new ArrayList<>();
+        for (Map.Entry<String, Bytes> record : records.entrySet()) {
+            if (record.getKey().startsWith(PREFIX)) {
+                found.add(decode(record.getValue()));
+            }
+        }
+        return found;
+    }
+
+    private static SharedTopic decode(Bytes value) throws IOException {
+        return SharedTopic.read(new DataInputStream(new ByteArrayInputStream(value.toArray())));
+    }
+
     /** Returns the shared topic, or null if the topic is not shared and so lies entirely in one group. */
     public @Nullable SharedTopic find(Bytes topic) {
         return topics.isEmpty() ? null : topics.get(topic);
@@ -91,10 +108,7 @@ public final class SharedTopicTable {
             return;
         }
         try {
-            topics.put(
-                    topic,
-                    SharedTopic.read(new DataInputStream(
-                            new ByteArrayInputStream(record.value().toArray()))));
+            topics.put(topic, decode(record.value()));
         } catch (IOException e) {
             throw new UncheckedIOException("the record of the topic '" + topic + "' is corrupt", e);
         }
