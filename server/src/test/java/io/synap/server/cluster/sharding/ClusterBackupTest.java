@@ -1,5 +1,6 @@
 package io.synap.server.cluster.sharding;
 
+import static io.synap.server.cluster.backup.RestoreCommands.synap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +15,6 @@ import io.synap.replication.backup.ClusterBackupReceiver;
 import io.synap.replication.backup.ClusterBackupStream;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.server.Eventually;
-import io.synap.server.cli.RootCliCommand;
 import io.synap.server.data.stream.SmallSealedRooms;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.ShardGroupCluster;
@@ -25,8 +25,6 @@ import io.synap.server.testkit.TwoGroupCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -52,7 +50,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine;
 
 /** Backs up whole clusters with the command line, and restores them with another identity. */
 @Timeout(300)
@@ -536,19 +533,5 @@ final class ClusterBackupTest {
 
     private String path(String name) {
         return folder.resolve(name).toString();
-    }
-
-    /** Returns the exit code, and the report of a backup or the error. */
-    private static String synap(String... arguments) {
-        StringWriter printed = new StringWriter();
-        int exitCode = new CommandLine(new RootCliCommand())
-                .setOut(new PrintWriter(printed))
-                .setErr(new PrintWriter(printed))
-                .setExecutionExceptionHandler((failure, command, _) -> {
-                    command.getErr().println(failure);
-                    return 1;
-                })
-                .execute(arguments);
-        return exitCode + " " + printed.toString().strip();
     }
 }

@@ -10,6 +10,7 @@ import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
+import io.synap.server.cluster.backup.RestoreCommands;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.matrix.MatrixRow.Column;
@@ -136,6 +137,29 @@ class FeatureMatrixTest {
             try (TestServer server = start("restored", settings)) {
                 MatrixClient client = matrix.client(server);
                 client.awaitReply("ROLE", "master");
+                matrix.assertResumes("restored", client);
+                matrix.use(client);
+                matrix.delete(client);
+            }
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void everyFeatureSurvivesRestoreUntilTheMomentBeforeAFlush() throws Exception {
+        try (FeatureMatrix matrix = new FeatureMatrix(Column.BACKUP)) {
+            try (TestServer server = start("data")) {
+                MatrixClient client = matrix.client(server);
+                matrix.create(client);
+                long until = RestoreCommands.moment(RestoreCommands.SERVER_MARGIN_MILLIS);
+                for (String step : List.of("FLUSHALL", "FUNCTION FLUSH", "SAVE", "SAVE", "SAVE")) {
+                    client.succeed(step);
+                }
+                assertThat(RestoreCommands.restore(List.of(folder.resolve("data")), until, folder.resolve("restored")))
+                        .startsWith("0 ");
+            }
+            try (TestServer server = start("restored")) {
+                MatrixClient client = matrix.client(server);
                 matrix.assertResumes("restored", client);
                 matrix.use(client);
                 matrix.delete(client);
