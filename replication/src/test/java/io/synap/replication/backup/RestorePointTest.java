@@ -8,7 +8,9 @@ import io.synap.replication.AwaitConditions;
 import io.synap.replication.FakeStateMachine;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.TestNode;
+import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ShardSequenceVector;
@@ -213,6 +215,23 @@ final class RestorePointTest {
         }
         assertThatThrownBy(() -> restore(TestNode.DIRECTORY, START + 61_000, Path.of("/refused")))
                 .hasMessageEndingWith("to 2027-01-04T11:01:00.000+01:00");
+    }
+
+    @Test
+    void timeBeforeAStepOfTheClockMeansTheSameInTheSourceAndInItsResult() throws IOException {
+        long until;
+        try (TestNode node = start(TestNode.DIRECTORY)) {
+            var _ = write(node, "first");
+            until = write(node, "second");
+            var _ = write(node, "dropped");
+        }
+        new PersistedClock("", 0, 60_000).write(files, TestNode.DIRECTORY);
+        String offsets = "synap-clock-offsets 1\n0 0\n" + (START + 1000) + " 60000\n";
+        ChecksummedTextFile.write(files, TestNode.DIRECTORY.resolve("undo"), "CLOCK_OFFSETS", offsets);
+        pass(Duration.ofMinutes(2));
+
+        assertThat(restore(TestNode.DIRECTORY, until, RESTORED).sequences().total()).isEqualTo(2);
+        assertThat(restore(RESTORED, until, Path.of("/again")).sequences().total()).isEqualTo(2);
     }
 
     @Test
