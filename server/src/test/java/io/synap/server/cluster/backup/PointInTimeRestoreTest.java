@@ -159,7 +159,7 @@ final class PointInTimeRestoreTest {
         MigrationProbe probe = new MigrationProbe(server);
         int files = probe.stored().size();
         assertThat(server.redis("XADD", room, "1-1", "data", value.repeat(1000))).isEqualTo("1-1");
-        assertThat(server.redis("SCONFIGURE", room, "MEMORYBYTES", "1mb")).isEqualTo("EXISTS");
+        assertThat(server.redis("SCONFIGURE", room, "MEMORYBYTES", "1048576")).isEqualTo("EXISTS");
         SmallSealedRooms.sealWhole(server.node(), room);
         Eventually.until(() -> probe.stored().size() > files);
     }
