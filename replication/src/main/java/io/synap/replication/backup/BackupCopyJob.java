@@ -141,8 +141,8 @@ final class BackupCopyJob {
     }
 
     /**
-     * Deletes an incomplete copy and fails, unless it is allowed. Its directory stays marked as unfinished, so no server
-     * starts on it.
+     * Deletes an incomplete copy and fails, unless it is allowed. Its directory stays marked as unfinished, so no
+     * server starts on it.
      */
     void discardAndFailIfIncomplete(boolean allowsIncomplete) throws IOException {
         if (!isComplete() && !allowsIncomplete) {

@@ -22,8 +22,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Builds one data directory from the restore points of several shard groups. It loads their shards into a state
- * machine, and stores the result as one snapshot with an empty log and an unrelated replication history. Confined to one
- * thread; used once.
+ * machine, and stores the result as one snapshot with an empty log and an unrelated replication history. Confined to
+ * one thread; used once.
  */
 public final class BackupMerger {
     /** The shards to load from a restore point; bit i is shard i. */

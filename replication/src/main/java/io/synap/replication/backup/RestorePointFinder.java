@@ -267,7 +267,7 @@ public final class RestorePointFinder {
         return hasLaterRecord.get();
     }
 
-    /** Without a later record, the files of a member or a replica do not tell an idle cluster from a lost connection. */
+    /** Without a later record, the files of a member or a replica do not tell idleness from a lost connection. */
     private void checkEndOfFollower(Cut cut) {
         if (cut.scan().endState() instanceof WalEndState.Closed && cut.closedMillis() < untilWallMillis) {
             gaps.add(describeOutsideWindow(cut.closedMillis())
@@ -280,8 +280,8 @@ public final class RestorePointFinder {
     }
 
     /**
-     * Continues above the numbers of a recovery after the cut, if they are ahead of the clock. Otherwise the first start
-     * exceeds them by its own incarnation.
+     * Continues above the numbers of a recovery after the cut, if they are ahead of the clock. Otherwise the first
+     * start exceeds them by its own incarnation.
      */
     private void exceedLaterRecoveries(Cut cut, TailRecords tail) throws IOException {
         long used = highestSequenceAtEnd(cut);

@@ -188,8 +188,9 @@ public final class WalScanner {
 
     private boolean isAfterRequestedRange(WalSegmentReader reader) throws IOException {
         long record = reader.record();
-        return (WalRecordFormat.time(record) > untilMillis && WalRecordFormat.type(record) == WalRecordFormat.OPERATIONS)
-                || (reader.header().number() == limit.segment() && reader.offset() >= limit.offset());
+        boolean isLater = WalRecordFormat.time(record) > untilMillis
+                && WalRecordFormat.type(record) == WalRecordFormat.OPERATIONS;
+        return isLater || (reader.header().number() == limit.segment() && reader.offset() >= limit.offset());
     }
 
     private WalEndState checksumMismatchEndState(WalSegmentReader reader, List<Long> laterSegments) throws IOException {

@@ -147,7 +147,8 @@ final class RestoreCommand implements Callable<Integer> {
                 }
             }
         }
-        spec.commandLine().getOut().println("Restored the state at " + Times.format(untilMillis, clock.getZone()) + ".");
+        String time = Times.format(untilMillis, clock.getZone());
+        spec.commandLine().getOut().println("Restored the state at " + time + ".");
     }
 
     private void refuseUnusableSource(Path source, Path target) throws IOException {
@@ -189,8 +190,8 @@ final class RestoreCommand implements Callable<Integer> {
         for (; !remaining.isEmpty(); remaining.removeFirst()) {
             ClusterRestorer.Target target = remaining.getFirst();
             try {
-                BackupCommand.print(
-                        new ClusterRestorer(files, source, target).restore(clock, new SecureRandom(), allowsIncomplete));
+                BackupCommand.print(new ClusterRestorer(files, source, target)
+                        .restore(clock, new SecureRandom(), allowsIncomplete));
             } catch (IOException e) {
                 if (restoresAllGroups && target.group() > ShardGroupTopology.FIRST) {
                     spec.commandLine()

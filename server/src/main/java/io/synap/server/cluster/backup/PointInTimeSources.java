@@ -65,8 +65,8 @@ public final class PointInTimeSources {
         ClusterTopology topology = ClusterIdentityRecords.topologyOf(point.metadata());
         RestorePoint same = groups.get(topology.self());
         if (same != null) {
-            throw new IOException(("%s and %s both have shard group %d at that time. Give one folder for each group, and"
-                            + " omit a group that was added later")
+            throw new IOException(("%s and %s both have shard group %d at that time. Give one folder for each group,"
+                            + " and omit a group that was added later")
                     .formatted(same.folder(), point.folder(), topology.self()));
         }
         if (!groups.isEmpty() && !clusterId.equals(topology.clusterId())) {

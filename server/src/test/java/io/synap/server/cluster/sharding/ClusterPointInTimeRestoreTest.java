@@ -71,7 +71,8 @@ final class ClusterPointInTimeRestoreTest {
                         .toList();
                 sources.forEach(source -> new MigrationProbe(source).snapshotTwice());
                 until = moment(CLUSTER_MARGIN_MILLIS);
-                var _ = ThreeVoterCluster.succeeded(first.call(first.leader(), "kv.flushall", "{}"));
+                assertThat(first.call(first.leader(), "kv.flushall", "{}").path("flushed").asInt())
+                        .isEqualTo(2);
                 assertThat(admin.call("QPURGE", far.queue())).isInstanceOf(Long.class);
                 sources.forEach(source -> new MigrationProbe(source).snapshotTwice());
 
@@ -124,7 +125,8 @@ final class ClusterPointInTimeRestoreTest {
     }
 
     private void assertRestoredAsCluster(List<Path> sources, long untilMillis) throws IOException {
-        try (ShardGroupCluster copy = new ShardGroupCluster(folder.resolve("copy"), 2, null, "cluster.keep_data=true")) {
+        try (ShardGroupCluster copy =
+                new ShardGroupCluster(folder.resolve("copy"), 2, null, "cluster.keep_data=true")) {
             String first = "--nodes=" + copy.nodeEntry(1);
             String second = "--nodes=" + copy.nodeEntry(2);
             assertThat(restore(sources, untilMillis, folder.resolve("copy/group1"), "--group=1", first, second))
