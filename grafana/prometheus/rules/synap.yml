@@ -215,6 +215,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} writes data, but has taken no snapshot for four hours'
           runbook_url: docs/operations/alerts.md#synapsnapshotold
+      - alert: SynapBackupOld
+        # The timestamp is 0 before the first backup. The ranges keep the alert through a restart.
+        expr: |
+          time() - last_over_time(synap_backup_last_success_timestamp_seconds[15m])
+          > 1.5 * last_over_time(synap_backup_interval_seconds[15m])
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has no verified backup from the last one and a half intervals'
+          runbook_url: docs/operations/alerts.md#synapbackupold
       - alert: SynapHistoryDamaged
         expr: |
           synap_history_unavailable_files > 0

@@ -520,6 +520,47 @@ tests:
             exp_annotations:
               summary: 'ill writes data, but has taken no snapshot for four hours'
               runbook_url: docs/operations/alerts.md#synapsnapshotold
+  - name: SynapBackupOld
+    interval: 1m
+    input_series:
+      # The only backup of "ill" is at 1h, "never" has none and restarts at 2h, and "well" takes one each hour.
+      - series: 'synap_backup_last_success_timestamp_seconds{instance="ill"}'
+        values: '0x59 3600x180'
+      - series: 'synap_backup_last_success_timestamp_seconds{instance="never"}'
+        values: '0x110 stale _x5 0x120'
+      - series: 'synap_backup_last_success_timestamp_seconds{instance="well"}'
+        values: '0x79 3600x59 7200x59 10800x40'
+      - series: 'synap_backup_interval_seconds{instance="ill"}'
+        values: '3600x240'
+      - series: 'synap_backup_interval_seconds{instance="never"}'
+        values: '3600x110 stale _x5 3600x120'
+      - series: 'synap_backup_interval_seconds{instance="well"}'
+        values: '3600x240'
+    alert_rule_test:
+      - alertname: SynapBackupOld
+        eval_time: 125m
+        exp_alerts:
+          - exp_labels:
+              instance: never
+              severity: warning
+            exp_annotations:
+              summary: 'never has no verified backup from the last one and a half intervals'
+              runbook_url: docs/operations/alerts.md#synapbackupold
+      - alertname: SynapBackupOld
+        eval_time: 199m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'ill has no verified backup from the last one and a half intervals'
+              runbook_url: docs/operations/alerts.md#synapbackupold
+          - exp_labels:
+              instance: never
+              severity: warning
+            exp_annotations:
+              summary: 'never has no verified backup from the last one and a half intervals'
+              runbook_url: docs/operations/alerts.md#synapbackupold
   - name: SynapHistoryDamaged
     interval: 1m
     input_series:

@@ -3,6 +3,7 @@ package io.synap.server.config;
 import io.synap.extension.text.BoundedRegexCompiler;
 import io.synap.protocol.oplog.EncodedOperation;
 import io.synap.protocol.text.ByteSize;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -32,6 +33,7 @@ record SettingConflict(List<String> paths, String message) {
                     "a replica stores what it receives, so persistence.enabled must be true"));
         }
         checkCluster(config, conflicts);
+        config.backup().path().ifPresent(folder -> checkBackupFolder(folder, config.persistence(), conflicts));
         conflicts.addAll(config.grid().conflicts(config));
         conflicts.addAll(config.logs().ai().conflicts());
         conflicts.addAll(config.auth().oidc().conflicts());
@@ -76,6 +78,18 @@ record SettingConflict(List<String> paths, String message) {
         if (config.replication().follow().isPresent()) {
             conflicts.add(new SettingConflict(
                     List.of("cluster.enabled", "replication.follow"), "a cluster member cannot also be a replica"));
+        }
+    }
+
+    private static void checkBackupFolder(Path folder, PersistenceConfig persistence, List<SettingConflict> conflicts) {
+        if (!persistence.enabled()) {
+            conflicts.add(new SettingConflict(
+                    List.of("backup.folder", "persistence.enabled"),
+                    "a backup copies the stored files, so persistence.enabled must be true"));
+        } else if (folder.startsWith(persistence.dir().toAbsolutePath().normalize())) {
+            conflicts.add(new SettingConflict(
+                    List.of("backup.folder", "persistence.dir"),
+                    "the backups would be lost with the data folder; choose a folder outside it"));
         }
     }
 

@@ -18,6 +18,7 @@ public record SynapConfig(
         TlsConfig tls,
         MemoryConfig memory,
         PersistenceConfig persistence,
+        BackupConfig backup,
         LimitsConfig limits,
         ScriptsConfig scripts,
         PubSubConfig pubsub,

@@ -10,6 +10,8 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.cluster.backup.BackupCoordinator;
+import io.synap.server.cluster.backup.BackupScheduler;
+import io.synap.server.cluster.backup.LocalBackups;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -43,7 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 final class AdminOperations {
     private static final Logger LOG = LoggerFactory.getLogger(AdminOperations.class);
-    private static final String BACKUP_FOLDER = "backups";
     private static final Pattern BACKUP_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private final NodeStorage storage;
@@ -51,6 +52,7 @@ final class AdminOperations {
     private final Runnable shutdown;
     private final CompletionEventPublisher completions;
     private final LiveSettings liveSettings;
+    private final Optional<BackupScheduler> scheduledBackups;
 
     /** Null if persistence is disabled. */
     private final @Nullable BackupCoordinator clusterBackups;
@@ -58,6 +60,7 @@ final class AdminOperations {
     AdminOperations(
             NodeStorage storage,
             ExpirySweeper expirySweeper,
+            Optional<BackupScheduler> scheduledBackups,
             CompletionEventPublisher completions,
             Runnable shutdown,
             LiveSettings liveSettings) {
@@ -66,6 +69,7 @@ final class AdminOperations {
         this.storage = storage;
         this.expirySweeper = expirySweeper;
         this.shutdown = shutdown;
+        this.scheduledBackups = scheduledBackups;
         NodePersistence persistence = storage.persistence();
         this.clusterBackups = persistence == null ? null : new BackupCoordinator(storage.node(), persistence);
     }
@@ -127,7 +131,7 @@ final class AdminOperations {
             try {
                 result.complete(writeBackup(
                         persistence,
-                        persistence.directory().resolve(BACKUP_FOLDER).resolve(name)));
+                        persistence.directory().resolve(LocalBackups.REQUESTED_FOLDER).resolve(name)));
             } catch (IOException | RuntimeException e) {
                 result.completeExceptionally(e);
             }
@@ -290,6 +294,7 @@ final class AdminOperations {
         fields.put(
                 "aof_last_write_status",
                 persistence.log().failed() || persistence.log().capacity() != LogCapacity.ENOUGH ? "err" : "ok");
+        scheduledBackups.ifPresent(backups -> fields.putAll(backups.info()));
         fields.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
         fields.put("synap_history", persistence.history().id());
         fields.put("synap_log_fsyncs", persistence.log().syncCount());

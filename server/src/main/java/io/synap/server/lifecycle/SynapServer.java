@@ -4,6 +4,7 @@ import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.server.cluster.backup.BackupScheduler;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.membership.ClockCorrectionStore;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
@@ -88,6 +89,7 @@ public final class SynapServer {
     private final ExpirySweeper expirySweeper;
     private final DeadLetterLimitUpgrade deadLetterLimits;
     private final JobMigration jobMigration;
+    private final Optional<BackupScheduler> backups;
     private final MemoryPrefaulter prefaulter;
     private final ChangeFeed changeFeed;
     private final Vertx vertx;
@@ -174,6 +176,7 @@ public final class SynapServer {
                 config.expiry().batch());
         this.deadLetterLimits = new DeadLetterLimitUpgrade(storage.node());
         this.jobMigration = new JobMigration(storage.node(), config.jobs());
+        this.backups = BackupWiring.scheduler(config, storage, grid);
         this.prefaulter = new MemoryPrefaulter(storage.node());
     }
 
@@ -249,6 +252,7 @@ public final class SynapServer {
             server.startComponents(rules, followsFullSync);
             server.deadLetterLimits.start();
             server.jobMigration.start();
+            server.backups.ifPresent(BackupScheduler::start);
             return server;
         } catch (Throwable e) {
             server.close();
@@ -304,7 +308,7 @@ public final class SynapServer {
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(
-                storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
+                storage, expirySweeper, backups, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), tls.outbound(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);
@@ -466,6 +470,7 @@ public final class SynapServer {
                 storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ExtensionMetricSource(extensions.metrics()));
         grid.addMetrics(telemetry);
+        backups.ifPresent(telemetry::add);
         telemetry.add(tls);
         telemetry.add(tracing);
     }
@@ -636,6 +641,7 @@ public final class SynapServer {
             // A running script must finish first, because it needs its event loop and, in a cluster, the leadership.
             resp.finishScript();
         }
+        backups.ifPresent(BackupScheduler::close);
         performance.stopCharts();
         extensions.close();
         if (replication != null) {

@@ -85,6 +85,9 @@ final class NonDefaultSettings {
         others.put("persistence.history.disk_reserve_bytes", "2gb");
         others.put("persistence.history.read_timeout_millis", "500");
         others.put("persistence.history.room_memory_bytes", "1mb");
+        others.put("backup.folder", "/var/backups/synap");
+        others.put("backup.interval_seconds", "3600");
+        others.put("backup.keep", "3");
         others.put("limits.value_bytes_max", "1000000");
         others.put("limits.transaction_bytes_max", "2mb");
 

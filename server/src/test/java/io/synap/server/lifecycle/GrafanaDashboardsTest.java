@@ -92,6 +92,7 @@ class GrafanaDashboardsTest {
         authority.issue("server", Duration.ofDays(30));
         server = TestServer.start(
                 "persistence.dir=" + folder.resolve("data"),
+                "backup.folder=" + Files.createDirectory(folder.resolve("backups")),
                 "limits.queues_max=1",
                 FakeAiProvider.setting("m"),
                 "logs.ai.default_providers=[openai]",

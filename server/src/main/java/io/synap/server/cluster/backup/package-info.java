@@ -1,4 +1,4 @@
-/** The backup of all shard groups at one assignment of the shards, and its restore as another cluster. */
+/** The backup of all shard groups at one assignment of the shards, its schedule, and its restore as another cluster. */
 @NullMarked
 package io.synap.server.cluster.backup;
 
