@@ -71,11 +71,14 @@ service:
   ports: []
 
 backup:
-  # An existing PersistentVolumeClaim. With it, a CronJob writes backups to its folder NAME.
+  # An existing PersistentVolumeClaim. With it, backups are written to its folder NAME.
   claim: ''
-  schedule: 17 2 * * *
+  # With an interval, such as 24h, the servers take the backups. The claim of a cluster must then be ReadWriteMany.
+  interval: ''
   # Older backups are deleted after a successful one.
   keep: 7
+  # Without an interval, a CronJob with these values takes the backups.
+  schedule: 17 2 * * *
   deadlineSeconds: 21600
   resources:
     requests: {cpu: 100m, memory: 512Mi}

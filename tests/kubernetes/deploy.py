@@ -54,6 +54,8 @@ REFUSED_VALUES = {
     "cluster.enabled=false": "cannot change cluster.enabled",
     "image.tag=other": "omits g2",
     "backup.keep=0": "keep",
+    "backup.claim=backups,backup.interval=daily": "interval",
+    "backup.interval=24h": "needs backup.claim",
     "tls.client=true": "client",
     "settings.memory.max=1gb": "no full path",
     r"settings.http\.port=80": "the chart determines",
@@ -243,7 +245,7 @@ def manifests(namespace: Namespace) -> None:
 
 
 def standalone(namespace: Namespace) -> None:
-    """One server with TLS is scraped and backed up, and is restored as a cluster on one machine."""
+    """One server with TLS is scraped, is backed up by the CronJob and by itself, and is restored as a cluster on one machine."""
     release = Release(namespace, "synap", *FEATURES, "--set=cluster.enabled=false")
     release.install()
     # Lua is a native library, which is unpacked although the root is read-only.
@@ -251,9 +253,13 @@ def standalone(namespace: Namespace) -> None:
     release.check_metrics(pods=1)
     release.back_up("empty")
     release.write()
-    backup = release.back_up("filled")
+    of_job = release.back_up("filled")
+    release.upgrade("--set=backup.interval=24h")
+    assert not namespace.get("cronjobs", "batch")["items"]
+    [scheduled] = until("the server has taken a backup", lambda: list((namespace.folder / "backups/synap").glob("2*Z-*-1")))
+    assert (namespace.folder / "backups" / of_job).is_dir()
     namespace.stop_servers()
-    Release(namespace, "synap-copy", *KIND, r"--set=settings.cluster\.keep_data=true").restore(backup)
+    Release(namespace, "synap-copy", *KIND, r"--set=settings.cluster\.keep_data=true").restore(f"synap/{scheduled.name}")
 
 
 def groups(namespace: Namespace) -> None:

@@ -111,7 +111,13 @@ class Pod:
         volumes = {each["name"]: self._volume(each) for each in self._spec["volumes"]}
         mounts = [(root, "/", self._container["securityContext"].get("readOnlyRootFilesystem")), (image, "/opt/synap", True)]
         mounts += [(Path(each), each, True) for each in ("/usr", "/dev", "/proc", "/sys")]
-        mounts += [(volumes[each["name"]], each["mountPath"], each.get("readOnly")) for each in self._container["volumeMounts"]]
+        for each in self._container["volumeMounts"]:
+            folder = volumes[each["name"]] / each.get("subPath", "")
+            if not folder.exists():
+                # The kubelet creates a missing subPath with the mode of its volume.
+                folder.mkdir(exist_ok=True)
+                folder.chmod(volumes[each["name"]].stat().st_mode)
+            mounts.append((folder, each["mountPath"], each.get("readOnly")))
         lines = [f"hostname {self._name}"]
         for source, target, is_read_only in mounts:
             Path(f"{root}{target}").mkdir(parents=True, exist_ok=True)

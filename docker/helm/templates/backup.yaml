@@ -1,5 +1,5 @@
 {{- $name := include "synap.name" . -}}
-{{- if and .Values.backup.claim (not .Values.restore) -}}
+{{- if and .Values.backup.claim (not .Values.backup.interval) (not .Values.restore) -}}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -8,6 +8,9 @@
 {{- if and .Values.cluster.groups (not .Values.cluster.enabled) }}
   {{- fail "cluster.groups needs cluster.enabled" }}
 {{- end }}
+{{- if and .Values.backup.interval (not .Values.backup.claim) }}
+  {{- fail "backup.interval needs backup.claim" }}
+{{- end }}
 
 {{- range $path, $value := .Values.settings }}
   {{- if not (contains "." $path) }}

@@ -11,6 +11,8 @@
 {{- $app := ternary $name (printf "%s-group" $name) $isFirst }}
 {{- $service := printf "%s-%s" $name (ternary "members" "groups" $isFirst) }}
 {{- $selector := ternary (printf "{app: %s}" $app) (printf "{app: %s, group: %q}" $app $group) $isFirst }}
+{{- /* The leader of the first group backs up all groups. */}}
+{{- $takesBackups := and $isFirst $.Values.backup.interval }}
 {{- if $cluster.enabled }}
 ---
 # Members are stopped one at a time, so that a majority always runs.
@@ -124,6 +126,11 @@ spec:
             - {name: SYNAP_TLS_HTTP, value: 'true'}
             - {name: SYNAP_TLS_RESP, value: 'true'}
             {{- end }}
+            {{- if $takesBackups }}
+            - {name: SYNAP_BACKUP_FOLDER, value: /backups}
+            - {name: SYNAP_BACKUP_INTERVAL_SECONDS, value: {{ quote $.Values.backup.interval }}}
+            - {name: SYNAP_BACKUP_KEEP, value: {{ int $.Values.backup.keep | quote }}}
+            {{- end }}
             # The names by which clients reach it over HTTP. Add that of an Ingress, or another cluster domain.
             - name: SYNAP_HTTP_SERVER_NAMES
               value: >-
@@ -169,6 +176,9 @@ spec:
             {{- if $hasCertificate }}
             - {name: tls, mountPath: /etc/synap/tls, readOnly: true}
             {{- end }}
+            {{- if $takesBackups }}
+            - {name: scheduled-backups, mountPath: /backups, subPath: {{ $name }}}
+            {{- end }}
             {{- range $.Values.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -177,6 +187,9 @@ spec:
         {{- if $hasCertificate }}
         - name: tls
           secret: {secretName: {{ include "synap.tlsSecret" $ }}, defaultMode: 0440}
+        {{- end }}
+        {{- if $takesBackups }}
+        - {name: scheduled-backups, persistentVolumeClaim: {claimName: {{ quote $.Values.backup.claim }}}}
         {{- end }}
         {{- range $.Values.volumes }}
         - {{ toJson . }}

@@ -180,7 +180,7 @@ public final class BackupCoordinator {
                 }
             }
             ClusterBackupStream.writeTrailer(out, "");
-            LOG.info("a backup of the shard groups {} was sent to a client", shardsByGroup.keySet());
+            LOG.info("a backup of the shard groups {} was sent", shardsByGroup.keySet());
         } catch (SynapException e) {
             LOG.warn("a backup has failed: {}", e.getMessage());
             ClusterBackupStream.writeTrailer(out, String.valueOf(e.getMessage()));
