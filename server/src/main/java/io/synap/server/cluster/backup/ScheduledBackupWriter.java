@@ -4,6 +4,7 @@ import io.synap.protocol.text.ByteSize;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.backup.ScheduledBackupFolder;
 import io.synap.replication.backup.ScheduledBackupName;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.config.PersistenceConfig;
@@ -81,7 +82,8 @@ record ScheduledBackupWriter(
      * files. The two folders can share a disk or a storage pool, in which case both run short of space.
      */
     private void requireFreeSpace() throws IOException {
-        FileStore files = persistence.files();
+        // The server's own file store counts the undo archive as free space, which a backup must not displace.
+        FileStore files = new DiskFileStore();
         Path data = persistence.directory();
         long snapshotBytes = persistence.manifest().manifest().snapshots().stream()
                 .mapToLong(SnapshotInfo::bytes)
