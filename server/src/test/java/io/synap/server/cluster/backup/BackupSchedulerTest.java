@@ -176,8 +176,10 @@ final class BackupSchedulerTest {
             }
             assertThat(server.redis("SCONFIGURE", "orders", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
             Eventually.until(() -> !server.engine().historyFiles().isEmpty());
-            assertThat(List.of(server.redis("SAVE"), server.redis("SET", "a", "b"), server.redis("SAVE")))
-                    .containsOnly("OK");
+            for (String value : List.of("first", "second")) {
+                assertThat(server.redis("SET", "a", value)).isEqualTo("OK");
+                assertThat(server.redis("SAVE")).isEqualTo("OK");
+            }
             scheduler(server).runIfDue();
             Path copy = firstFile(backups().resolve(names().getFirst() + "/group-1/history"));
             assertThat(Files.getAttribute(copy, "unix:nlink")).isEqualTo(1);
