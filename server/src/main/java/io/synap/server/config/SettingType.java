@@ -178,9 +178,18 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
 
     /** Text that matches a pattern, which {@code form} describes. */
     record Text(Pattern pattern, String form) implements Scalar {
+        /** The empty text as YAML writes it. Without the quotes, the setting would have no value. */
+        private static final String EMPTY = "''";
+
         @Override
         public Optional<Object> read(String text) {
-            return pattern.matcher(text).matches() ? Optional.of(text) : Optional.empty();
+            String value = text.equals(EMPTY) ? "" : text;
+            return pattern.matcher(value).matches() ? Optional.of(value) : Optional.empty();
+        }
+
+        @Override
+        public String write(Object value) {
+            return value.equals("") ? EMPTY : value.toString();
         }
 
         @Override
