@@ -27,6 +27,7 @@ public record SynapConfig(
         LoggingConfig logging,
         ExpiryConfig expiry,
         FeedConfig feed,
+        BackupConfig backup,
         ReplicationConfig replication,
         ClusterConfig cluster,
         GridConfig grid,

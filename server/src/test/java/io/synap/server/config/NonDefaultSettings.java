@@ -138,6 +138,9 @@ final class NonDefaultSettings {
         others.put("feed.subscribers_max", "20");
         others.put("feed.catch_ups_max", "2");
         others.put("feed.pending_bytes_max", "128kb");
+        others.put("backup.folder", "/var/backups/synap");
+        others.put("backup.interval_seconds", "3600");
+        others.put("backup.keep", "3");
         others.put("replication.enabled", "false");
         others.put("replication.host", "0.0.0.0");
         others.put("replication.port", "15601");

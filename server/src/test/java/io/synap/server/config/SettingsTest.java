@@ -62,6 +62,7 @@ class SettingsTest {
                         defaultLogging(),
                         new ExpiryConfig(10, 200),
                         new FeedConfig(10_000, 8, 1 << 20),
+                        new BackupConfig("", 86_400, 7),
                         defaultReplication(),
                         defaultCluster(),
                         defaultGrid(),
