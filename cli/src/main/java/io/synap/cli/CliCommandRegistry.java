@@ -1,6 +1,7 @@
 package io.synap.cli;
 
 import io.synap.cli.account.AccountCliCommands;
+import io.synap.cli.audit.AuditCliCommand;
 import io.synap.cli.catalogue.GenericCliCommand;
 import io.synap.cli.changes.ChangeFeedCliCommands;
 import io.synap.cli.collection.CollectionCliCommands;
@@ -167,6 +168,7 @@ public final class CliCommandRegistry {
         factories.put("user", AccountCliCommands::users);
         factories.put("key", AccountCliCommands::keys);
         factories.put("role", AccountCliCommands::roles);
+        factories.put("audit", AuditCliCommand::command);
         factories.put("info", ServerCliCommands::info);
         factories.put("health", ServerCliCommands::health);
         factories.put("metrics", ServerCliCommands::metrics);

@@ -6,6 +6,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>the arguments, the result and the HTTP routes;
  *   <li>the arity, key positions and flags for the Redis protocol;
  *   <li>the required permissions, and the arguments that name the resources they apply to;
- *   <li>the retry safety, rate limit class, metric label and {@link CommandTrait}s.
+ *   <li>the retry safety, rate limit class, metric label, {@link CommandTrait}s and {@link AuditRule}s.
  * </ul>
  *
  * <p>A {@link CommandGroup} creates the descriptor, and the fluent methods modify it in place on the declaring thread.
@@ -49,6 +50,7 @@ public final class CommandSpec {
     private FieldSchema pathVariables = FieldSchema.NONE;
     private List<CommandRoute> routes = List.of();
     private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
+    private List<AuditRule> auditRules = List.of();
     private RetrySafety retrySafety;
     private String metricLabel;
     private List<Permission> requiredPermissions;
@@ -96,6 +98,7 @@ public final class CommandSpec {
         copy.pathVariables = pathVariables;
         copy.routes = routes;
         copy.traits = traits;
+        copy.auditRules = auditRules;
         copy.retrySafety = retrySafety;
         copy.metricLabel = metricLabel;
         copy.requiredPermissions = requiredPermissions;
@@ -157,6 +160,31 @@ public final class CommandSpec {
         Set<CommandTrait> others = EnumSet.copyOf(traits);
         others.remove(trait);
         return edit(spec -> spec.traits = others);
+    }
+
+    /**
+     * Makes each execution a destructive event of the audit log, whose type is the command's name.
+     *
+     * @param shownArguments the arguments that the event shows besides the resource names; never secrets
+     */
+    public CommandSpec auditedAsDestructive(String... shownArguments) {
+        return audited(AuditRule.Kind.DESTRUCTIVE, shownArguments);
+    }
+
+    /** Like {@link #auditedAsDestructive}, for a command that removes no data. */
+    public CommandSpec auditedAsAdministrative(String... shownArguments) {
+        return audited(AuditRule.Kind.ADMINISTRATIVE, shownArguments);
+    }
+
+    private CommandSpec audited(AuditRule.Kind kind, String... shownArguments) {
+        Stream<String> resources = resourceArguments.stream().map(ResourceArgument::argument);
+        return audited(new AuditRule(
+                kind, name, "", Stream.concat(resources, Stream.of(shownArguments)).toList()));
+    }
+
+    /** Sets the audit rule of the command, or the rules of its Redis subcommands. */
+    public CommandSpec audited(AuditRule... rules) {
+        return edit(spec -> spec.auditRules = List.of(rules));
     }
 
     /** Adds arguments other than resource names. */
@@ -280,6 +308,11 @@ public final class CommandSpec {
     /** Whether the command is in Redis' ACL category {@code @dangerous}. */
     public boolean isDangerous() {
         return has(CommandTrait.DANGEROUS) || (domain == PermissionDomain.ADMIN && permission == Permission.ADMIN);
+    }
+
+    /** Returns the audit rule of the command, or the rules of its subcommands; empty if it is no event. */
+    public List<AuditRule> auditRules() {
+        return auditRules;
     }
 
     /** Whether its arguments can be secrets. */

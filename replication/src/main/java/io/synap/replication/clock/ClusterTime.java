@@ -26,6 +26,11 @@ public record ClusterTime(
         return stateMillis + wallAheadMillis;
     }
 
+    /** The time on the clock that clients see. */
+    public long shownMillis() {
+        return stateMillis + shownAheadMillis;
+    }
+
     /** The skew of the member's wall clock against the cluster clock; positive if it is ahead. */
     public long skewMillis() {
         return wallAheadMillis - shownAheadMillis;

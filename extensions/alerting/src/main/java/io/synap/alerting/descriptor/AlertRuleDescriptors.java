@@ -187,7 +187,8 @@ public final class AlertRuleDescriptors {
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
             .returns(ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"))
+            .auditedAsDestructive("id");
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
             .takes(optional(ID, TYPE), RULE_SETTINGS)

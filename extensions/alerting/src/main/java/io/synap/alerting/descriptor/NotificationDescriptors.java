@@ -129,7 +129,8 @@ public final class NotificationDescriptors {
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
             .returns(ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"))
+            .auditedAsDestructive("id");
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
             .takes(NOTIFICATION_ID)
@@ -153,12 +154,14 @@ public final class NotificationDescriptors {
                     "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
             .takes(ID)
             .returns(LogCommandFields.ENTRY_COUNT)
-            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"))
+            .auditedAsDestructive("id");
     public static final CommandSpec CREATE_SILENCE = ALL.configure(
                     "logs.create_silence", "Mutes the notifications of matching alerts for a time.")
             .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
             .returns(ALERT_SILENCE_TYPE)
-            .route(CommandRoute.post(PROJECT_PATH + "/alerts/silences").withStatus(201));
+            .route(CommandRoute.post(PROJECT_PATH + "/alerts/silences").withStatus(201))
+            .auditedAsAdministrative();
     public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
             .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
@@ -166,7 +169,8 @@ public final class NotificationDescriptors {
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
             .returns(ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"))
+            .auditedAsAdministrative("id");
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")
             .takes(

@@ -246,7 +246,8 @@ public final class HttpReplayDescriptors {
                     "replay.configure", "Updates the given snapshot settings of a project.")
             .takes(optional(RULES, TARGET, IGNORED_PATHS))
             .returns(PROJECT, RULES, TARGET, IGNORED_PATHS, STATISTICS)
-            .route(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
+            .route(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"))
+            .auditedAsAdministrative();
 
     private HttpReplayDescriptors() {}
 

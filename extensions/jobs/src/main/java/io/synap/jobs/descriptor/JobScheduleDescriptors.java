@@ -110,21 +110,25 @@ public final class JobScheduleDescriptors {
                     "jobs.update_schedule", "Updates the given settings of a schedule.")
             .takes(JobRunFields.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
             .returns(CHANGED_SCHEDULE)
-            .route(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
+            .route(CommandRoute.put("/api/v1/jobs/schedules/{id}"))
+            .auditedAsAdministrative("id");
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
             .takes(JobRunFields.ID)
             .returns(JobRunFields.ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
+            .route(CommandRoute.delete("/api/v1/jobs/schedules/{id}"))
+            .auditedAsDestructive("id");
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
             .takes(JobRunFields.ID)
             .returns(CHANGED_SCHEDULE)
-            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
+            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"))
+            .auditedAsAdministrative("id");
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
                     "jobs.resume_schedule", "Resumes a schedule with its next tick.")
             .takes(JobRunFields.ID)
             .returns(CHANGED_SCHEDULE)
-            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
+            .route(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"))
+            .auditedAsAdministrative("id");
     public static final CommandSpec RUN_SCHEDULE = ALL.write(
                     "jobs.run_schedule", "Publishes the job of a schedule now, in addition to its ticks.")
             .takes(JobRunFields.ID, optional(JobRunFields.CORRELATION_ID, JobRunFields.CAUSATION_ID))

@@ -122,12 +122,14 @@ public final class JobTypeDescriptors {
                     "jobs.update_type", "Updates the given settings of a job type.")
             .takes(TYPE, JOB_SETTINGS)
             .returns(JOB_TYPE_TYPE.requiringOnly(TYPE, QUEUE))
-            .route(CommandRoute.put("/api/v1/jobs/{type}"));
+            .route(CommandRoute.put("/api/v1/jobs/{type}"))
+            .auditedAsAdministrative("type");
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
             .returns(TYPE, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete("/api/v1/jobs/{type}"));
+            .route(CommandRoute.delete("/api/v1/jobs/{type}"))
+            .auditedAsDestructive("type");
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the jobs of all types, the newest first.")
             .takes(filters(RUN_FILTERS), ExtensionCommandFields.LIST_OPTIONS)

@@ -73,7 +73,8 @@ public final class AiProviderDescriptors {
     public static final CommandSpec RESET_AI = SCOPED.configure(
                     "logs.reset_ai", "Lets a project use the default AI providers of the server.")
             .returns(PROJECT, PROVIDER_CHOICE)
-            .route(CommandRoute.delete(PROJECT_PATH + "/ai"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/ai"))
+            .auditedAsAdministrative();
     public static final CommandSpec TEST_AI = SCOPED.configure(
                     "logs.test_ai", "Asks the AI providers of a project a question without logs.")
             .rateLimitedAs(RateLimitClass.AI)

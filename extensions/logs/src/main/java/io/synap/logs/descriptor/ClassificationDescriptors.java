@@ -77,7 +77,8 @@ public final class ClassificationDescriptors {
     public static final CommandSpec SET_RULES = ALL.configure("logs.set_rules", "Replaces the rules of a project.")
             .takes(optional(RULES, TEXT))
             .returns(CLASSIFICATION_RULES, TEXT)
-            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules"));
+            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules"))
+            .auditedAsAdministrative();
     public static final CommandSpec GET_RULES_FILE = ALL.read(
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .notCallableByName()
@@ -88,7 +89,8 @@ public final class ClassificationDescriptors {
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
             .notCallableByName()
             .returns(CLASSIFICATION_RULES, TEXT)
-            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules.yaml").withBody(CommandRoute.Body.BYTES));
+            .route(CommandRoute.put(PROJECT_PATH + "/classes/rules.yaml").withBody(CommandRoute.Body.BYTES))
+            .auditedAsAdministrative();
     public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
             .takes(MESSAGE, optional(LogCommandFields.LEVEL, RULES, TEXT))
             .returns(TEMPLATE, LogCommandFields.LEVEL, CLASSIFICATION)

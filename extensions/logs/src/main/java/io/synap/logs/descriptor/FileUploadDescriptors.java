@@ -81,7 +81,8 @@ public final class FileUploadDescriptors {
                     "Hides a file and its records, or removes them with the data that was derived from them.")
             .takes(ID, optional(LogCommandFields.HARD))
             .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/files/{id}"))
+            .auditedAsDestructive("id", "hard");
 
     private FileUploadDescriptors() {}
 }

@@ -143,7 +143,8 @@ public final class KnowledgeDescriptors {
             .configure("logs.knowledge.delete", "Soft-deletes an entry, or permanently removes it with its versions.")
             .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
             .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"))
+            .auditedAsDestructive("id", "hard");
     public static final CommandSpec VERSIONS = PROJECT_COMMANDS
             .read("logs.knowledge.versions", "Lists the versions of an entry.")
             .takes(ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS)

@@ -261,7 +261,8 @@ public final class LogAnalysisDescriptors {
             .configure("logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
             .takes(ID, optional(LogCommandFields.HARD, CANCEL_ONLY))
             .returns(ID, STATUS, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"))
+            .auditedAsDestructive("id", "hard", "cancel_only");
     public static final CommandSpec COMPARE_ANALYSES = PROJECT_COMMANDS
             .read("logs.compare_analyses", "Shows what has changed since an earlier analysis.")
             .takes(ID, optional(EARLIER))

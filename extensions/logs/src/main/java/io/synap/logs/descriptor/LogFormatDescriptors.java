@@ -74,7 +74,8 @@ public final class LogFormatDescriptors {
                     "logs.delete_format", "Deletes a log format of a project. Its records stay.")
             .takes(NAME)
             .returns(NAME, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"))
+            .auditedAsDestructive("name");
 
     public static final CommandSpec PREVIEW_FORMAT = ALL.read(
                     "logs.preview_format",

@@ -197,7 +197,8 @@ public final class LogPatternDescriptors {
                     "logs.remine", "Mines the retained records again. The counts of expired records stay.")
             .takes(optional(RESET_COUNTS))
             .returns(APPLIED)
-            .route(CommandRoute.post(PROJECT_PATH + "/patterns/remine"));
+            .route(CommandRoute.post(PROJECT_PATH + "/patterns/remine"))
+            .auditedAsAdministrative();
 
     private LogPatternDescriptors() {}
 }

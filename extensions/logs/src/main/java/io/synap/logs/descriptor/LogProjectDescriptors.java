@@ -101,16 +101,19 @@ public final class LogProjectDescriptors {
                     "logs.update_project", "Updates the given settings of a project.")
             .takes(optional(SETTINGS))
             .returns(PROJECT_TYPE)
-            .route(CommandRoute.put(PROJECT_PATH));
+            .route(CommandRoute.put(PROJECT_PATH))
+            .auditedAsAdministrative();
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
                     "logs.delete_project", "Soft-deletes a project, or permanently removes it with all its logs.")
             .takes(optional(LogCommandFields.HARD))
             .returns(ID, ExtensionCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
-            .route(CommandRoute.delete(PROJECT_PATH));
+            .route(CommandRoute.delete(PROJECT_PATH))
+            .auditedAsDestructive("hard");
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
                     "logs.restore_project", "Restores a project that was soft-deleted.")
             .returns(PROJECT_TYPE)
-            .route(CommandRoute.post(PROJECT_PATH + "/restore"));
+            .route(CommandRoute.post(PROJECT_PATH + "/restore"))
+            .auditedAsAdministrative();
     public static final CommandSpec STATS = SCOPED.read(
                     "logs.stats", "Shows the counts, the backlog and the sources of a project.")
             .returns(

@@ -213,7 +213,8 @@ public final class LogSearchDescriptors {
             .configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
             .returns(ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"))
+            .auditedAsDestructive("id");
     public static final CommandSpec RUN_SEARCH = PROJECT_COMMANDS
             .read("logs.run_search", "Runs a saved search.")
             .takes(

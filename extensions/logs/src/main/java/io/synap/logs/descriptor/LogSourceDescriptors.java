@@ -107,7 +107,8 @@ public final class LogSourceDescriptors {
                     "logs.delete_source", "Stops and deletes a source; its records stay.")
             .takes(ID, optional(HARD))
             .returns(LOG_SOURCE_TYPE)
-            .route(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"))
+            .auditedAsDestructive("id", "hard");
 
     private LogSourceDescriptors() {}
 }

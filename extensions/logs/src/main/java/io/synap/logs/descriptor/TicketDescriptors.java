@@ -107,7 +107,8 @@ public final class TicketDescriptors {
     public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
             .takes(ID)
             .returns(ID, ExtensionCommandFields.WAS_DELETED)
-            .route(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .route(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"))
+            .auditedAsDestructive("id");
 
     private TicketDescriptors() {}
 }

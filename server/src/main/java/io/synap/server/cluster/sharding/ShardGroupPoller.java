@@ -141,6 +141,8 @@ final class ShardGroupPoller {
                         : null);
         incarnations.onPoll(peerGroup, status.time());
         boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
+        long lagMillis = node.time().clusterTime().shownMillis() - status.time().shownMillis();
+        groupTopology.clockLags().addSample(peerGroup, lagMillis);
         if (node.role() == ReplicationRole.PRIMARY) {
             for (Map.Entry<Integer, Long> entry : status.moves().entrySet()) {
                 removeOrSupersedeStaleCopy(entry.getKey(), entry.getValue());

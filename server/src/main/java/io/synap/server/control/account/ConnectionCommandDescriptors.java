@@ -7,6 +7,7 @@ import static io.synap.protocol.command.RedisCommandFlag.LOADING;
 import static io.synap.protocol.command.RedisCommandFlag.NOSCRIPT;
 import static io.synap.protocol.command.RedisCommandFlag.STALE;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -53,7 +54,9 @@ public final class ConnectionCommandDescriptors {
             .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec RESET =
             connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, RedisCommandFlag.NO_AUTH);
-    public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.");
+    public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.")
+            .audited(
+                    AuditRule.ofSubcommand("KILL", AuditRule.Kind.ADMINISTRATIVE, "client.kill"));
     public static final CommandSpec READONLY =
             connection("READONLY", 1, "Lets a member of a cluster serve reads itself.", LOADING, STALE, FAST);
     public static final CommandSpec READWRITE = connection("READWRITE", 1, "Ends READONLY.", LOADING, STALE, FAST);

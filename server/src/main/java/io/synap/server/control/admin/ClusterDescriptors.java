@@ -191,18 +191,21 @@ public final class ClusterDescriptors {
     static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Transfers leadership to another member.")
             .takes(optional(NODE, SUCCESSOR))
             .returns(CHANGED)
-            .route(CommandRoute.post("/api/v1/cluster/drain"));
+            .route(CommandRoute.post("/api/v1/cluster/drain"))
+            .auditedAsAdministrative("node", "to");
     static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
             .takes(NODE)
             .returns(CHANGED)
-            .route(CommandRoute.post("/api/v1/cluster/remove"));
+            .route(CommandRoute.post("/api/v1/cluster/remove"))
+            .auditedAsAdministrative("node");
     static final CommandSpec CLUSTER_CORRECT_CLOCK = ALL.admin(
                     "cluster.correct_clock", "Steps the cluster clock to the system clocks of the members.")
             .takes(optional(
                     GROUP.about("The number of a shard group; by default all groups."),
                     DRY_RUN.about("Return the steps, and change nothing.")))
             .returns(CHANGED, array("groups", CLOCK_STEP, "The step of each shard group."))
-            .route(CommandRoute.post("/api/v1/cluster/correct-clock"));
+            .route(CommandRoute.post("/api/v1/cluster/correct-clock"))
+            .auditedAsAdministrative("group");
     static final CommandSpec CLUSTER_GROUPS = ALL.declare(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
             .returns(array("groups", SHARD_GROUP, "The shard groups."))
@@ -212,21 +215,25 @@ public final class ClusterDescriptors {
                     "cluster.add_group", "Adds an empty cluster as a shard group.")
             .takes(NODES)
             .returns(GROUP)
-            .route(CommandRoute.post("/api/v1/cluster/add-group"));
+            .route(CommandRoute.post("/api/v1/cluster/add-group"))
+            .auditedAsAdministrative();
     static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
                     "cluster.remove_group", "Removes a group without shards from the cluster.")
             .takes(GROUP)
             .returns(CHANGED)
-            .route(CommandRoute.post("/api/v1/cluster/remove-group"));
+            .route(CommandRoute.post("/api/v1/cluster/remove-group"))
+            .auditedAsAdministrative("group");
     static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Migrates a shard to another shard group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
             .returns(CHANGED)
-            .route(CommandRoute.post("/api/v1/cluster/move"));
+            .route(CommandRoute.post("/api/v1/cluster/move"))
+            .auditedAsAdministrative("shard", "group");
     static final CommandSpec CLUSTER_REBALANCE = ALL.admin(
                     "cluster.rebalance", "Starts to rebalance the shard groups by data size, and returns the plan.")
             .takes(optional(GROUPS_TO_DRAIN, DRY_RUN))
             .returns(REBALANCE)
-            .route(CommandRoute.post("/api/v1/cluster/rebalance"));
+            .route(CommandRoute.post("/api/v1/cluster/rebalance"))
+            .auditedAsAdministrative();
     static final CommandSpec CLUSTER_REBALANCE_STATUS = ALL.declare(
                     Permission.READ, "cluster.rebalance_status", "Returns the running or the last rebalance.")
             .returns(REBALANCE)
@@ -235,12 +242,14 @@ public final class ClusterDescriptors {
     static final CommandSpec CLUSTER_REBALANCE_CANCEL = ALL.admin(
                     "cluster.rebalance_cancel", "Cancels the running rebalance after its current migration.")
             .returns(REBALANCE)
-            .route(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
+            .route(CommandRoute.post("/api/v1/cluster/rebalance/cancel"))
+            .auditedAsAdministrative();
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Assigns unowned shards to a group, without their data.")
             .takes(GROUP, optional(LOST_GROUPS, DOWN_GROUPS, DISCARD))
             .returns(integer("shards", "The number of shards that were taken over or discarded."))
-            .route(CommandRoute.post("/api/v1/cluster/take-over"));
+            .route(CommandRoute.post("/api/v1/cluster/take-over"))
+            .auditedAsAdministrative("group", "discard");
     static final CommandSpec REPLICATION_INFO = ALL.declare(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
             .returns(
@@ -256,10 +265,12 @@ public final class ClusterDescriptors {
                     "replication.follow", "Makes the server a replica of another one.")
             .takes(ADDRESS, optional(REPLACE))
             .returns(ROLE, CHANGED)
-            .route(CommandRoute.post("/api/v1/replication/follow"));
+            .route(CommandRoute.post("/api/v1/replication/follow"))
+            .auditedAsAdministrative("address", "replace");
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
             .returns(ROLE, CHANGED)
-            .route(CommandRoute.post("/api/v1/replication/promote"));
+            .route(CommandRoute.post("/api/v1/replication/promote"))
+            .auditedAsAdministrative();
     static final CommandSpec REPLICATION_PROMOTE_GROUP = ALL.admin(
                     "replication.promote_group", "Runs one step of 'synap cluster promote' on a group's replica.")
             .takes(

@@ -22,6 +22,7 @@ import static io.synap.protocol.command.RedisCommandFlag.NOSCRIPT;
 import static io.synap.protocol.command.RedisCommandFlag.READONLY;
 import static io.synap.protocol.command.RedisCommandFlag.STALE;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -41,6 +42,7 @@ import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.RequestedCharts;
 import io.synap.server.core.profile.Profiler;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -221,7 +223,9 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec INFO =
             redisCommand(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
     public static final CommandSpec CONFIG =
-            redisCommand(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.");
+            redisCommand(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.")
+            .audited(
+                    AuditRule.ofSubcommand("SET", AuditRule.Kind.SETTINGS, "config.set", "name"));
     public static final CommandSpec ACL = redisCommand(
                     Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
             .with(CommandTrait.SECRETS);
@@ -241,9 +245,11 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec ROLE = redisCommand(
             Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
     public static final CommandSpec REPLICAOF =
-            redisAdminCommand("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+            redisAdminCommand("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
+            .audited(new AuditRule(AuditRule.Kind.ADMINISTRATIVE, "replication.follow", "", List.of("host", "port")));
     public static final CommandSpec SLAVEOF =
-            redisAdminCommand("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+            redisAdminCommand("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
+            .audited(new AuditRule(AuditRule.Kind.ADMINISTRATIVE, "replication.follow", "", List.of("host", "port")));
     public static final CommandSpec REPLCONF = redisCommand(
                     Permission.READ,
                     "REPLCONF",
@@ -308,12 +314,14 @@ public final class ServerCommandDescriptors {
             .route(CommandRoute.post("/config/reload")
                     .withPrefixAlias()
                     .withSummary("Read the configuration file again. The response lists what has changed;"
-                            + " applied is false for settings that need a restart."));
+                            + " applied is false for settings that need a restart."))
+            .auditedAsAdministrative();
     static final CommandSpec CONFIG_SET = ALL.admin(
                     "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
             .takes(NAME, SETTING_VALUE)
             .returns(SUCCESS)
-            .route(CommandRoute.put("/api/v1/config/{name}"));
+            .route(CommandRoute.put("/api/v1/config/{name}"))
+            .auditedAsAdministrative("name");
     static final CommandSpec SLOWLOG_LIST = ALL.admin(
                     "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
             .returns(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
@@ -331,7 +339,8 @@ public final class ServerCommandDescriptors {
             .returns(flag("disconnected", "Whether the connection was closed."))
             .route(CommandRoute.delete("/clients/{id}")
                     .withPrefixAlias()
-                    .withSummary("Disconnect the client of any transport that has this id in the list."));
+                    .withSummary("Disconnect the client of any transport that has this id in the list."))
+            .auditedAsAdministrative("id");
     static final CommandSpec HEALTH = httpOnlyCommand(
                     Permission.READ, "server.health", "Returns whether the server is healthy.")
             .rateLimitedAs(RateLimitClass.FREE)

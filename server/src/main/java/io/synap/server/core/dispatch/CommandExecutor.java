@@ -111,7 +111,11 @@ public final class CommandExecutor {
         routeAndAdmit(reply, command.spec(), command.counter(), session);
         // A transaction checks the fields of a command that it queues, because a refusal aborts it.
         if (transactionInterceptor.test(command.spec(), call)) {
+            reply.audit = null;
             return;
+        }
+        if (reply.audit != null) {
+            reply.audit.call = call;
         }
         if (!call.hasCheckedArguments()) {
             var _ = call.payload().allowOnly(command.payloadSchema(call.identity()));
@@ -218,6 +222,7 @@ public final class CommandExecutor {
         } else {
             accessControl.recheckPermissions(command, reply);
         }
+        replyScheduler.auditor.begin(reply, command);
         if (reply.needsReplicaAcks()) {
             replicaAckBarrier.ensureCapacity();
         }
@@ -277,6 +282,10 @@ public final class CommandExecutor {
         if (reply.session != null && reply.attempt.number() > 0) {
             access.lateAttempts().fenceAtStart(new RequestAttempt(reply.session.retryId(), reply.attempt.number()));
         }
+    }
+
+    public CommandAuditor auditor() {
+        return replyScheduler.auditor;
     }
 
     public AccessControl accessControl() {

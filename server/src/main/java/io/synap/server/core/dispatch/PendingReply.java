@@ -127,6 +127,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Nullable
     Runnable stopWait;
 
+    /** Null unless the command is audited and its event is not yet recorded. */
+    CommandAuditor.@Nullable Request audit;
+
     /** Whether {@link #stopWait} was called, and the request has failed. */
     boolean isWaitAborted;
 
@@ -571,6 +574,21 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     /** Returns a path variable or an argument as text, for an error message; null if the request lacks it. */
     protected abstract @Nullable String argumentText(String name);
+
+    /** Returns an argument of an HTTP route that is a list, as texts. */
+    protected List<String> argumentTexts(String name) {
+        return List.of();
+    }
+
+    /** The names of the variables in the path of an HTTP route. */
+    protected List<String> pathVariableNames() {
+        return List.of();
+    }
+
+    /** Whether this is a {@link RemoteCommand}, which covers only the shards of this group. */
+    public boolean isRemoteCommand() {
+        return false;
+    }
 
     /** Whether a member has sent this write again after it lost the response, so that an earlier attempt may have been executed. */
     protected boolean isResentWrite() {

@@ -72,6 +72,7 @@ public final class ReplyScheduler {
     private final ReplicaAckBarrier replicaAckBarrier;
     private final WalBackpressureQueue logCapacityQueue;
     final RequestRouter router;
+    final CommandAuditor auditor;
 
     /** True between {@link #beginBatch} and {@link #endBatch}, while requests share one clock reading. */
     private boolean inBatch;
@@ -95,6 +96,7 @@ public final class ReplyScheduler {
         this.commitBarrier = commitBarrier;
         this.replicaAckBarrier = replicaAckBarrier;
         this.router = new RequestRouter(node, access, this);
+        this.auditor = new CommandAuditor(node, access);
         this.logCapacityQueue = new WalBackpressureQueue(access, loop, limits);
     }
 
@@ -306,6 +308,7 @@ public final class ReplyScheduler {
 
     private void runSlice(PendingReply reply, SlicedReplyWriter slice) {
         if (reply.isClientDisconnected()) {
+            auditor.end(reply, null);
             slice.abandon();
             reply.setHoldsLaterCommands(false);
             reply.abandon();
@@ -431,6 +434,9 @@ public final class ReplyScheduler {
 
     /** Responds when asynchronous work outside the event loops has completed. */
     public <T> void respondWhenComplete(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
+        if (reply.audit != null) {
+            reply.audit.isAsynchronous = true;
+        }
         stage.whenComplete((value, failure) -> executeWhenResultFits(reply, () -> {
             reply.stopWait = null;
             reply.setHoldsLaterCommands(false);
@@ -438,6 +444,7 @@ public final class ReplyScheduler {
                 return;
             }
             if (reply.isClientDisconnected()) {
+                auditor.end(reply, failure == null ? null : errorCodeOf(failure));
                 reply.abandon();
                 return;
             }
@@ -454,6 +461,11 @@ public final class ReplyScheduler {
             }
             sendWhenDurable(reply);
         }));
+    }
+
+    private static ErrorCode errorCodeOf(Throwable failure) {
+        Throwable reason = failure.getCause() instanceof SynapException cause ? cause : failure;
+        return reason instanceof SynapException error ? error.code() : ErrorCode.INTERNAL;
     }
 
     /**
@@ -505,6 +517,7 @@ public final class ReplyScheduler {
      * idempotency session, and releases the connection's later commands.
      */
     private void sendWhenDurable(PendingReply reply) {
+        auditor.end(reply, reply.errorCode);
         rememberRejection(reply);
         reply.setHoldsLaterCommands(false);
         if (reply.unreadReplyBudget() != null

@@ -197,6 +197,7 @@ final class RequestRouter {
         scheduler.endSlice();
         if (!reply.effects().mayHaveChanged() && reply.forward(shard)) {
             reply.refundQuota();
+            reply.audit = null;
             return true;
         }
         ReplyScheduler.fail(reply, fallbackError.code() == ErrorCode.MOVED ? movedError(shard) : fallbackError);

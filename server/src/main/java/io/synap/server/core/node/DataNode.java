@@ -25,6 +25,7 @@ import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.metrics.ChartHistory;
 import io.synap.server.core.notify.KeyspaceNotificationQueue;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
+import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -105,6 +106,7 @@ public final class DataNode {
     private volatile @Nullable ReplicaRegistry replicas;
     private volatile @Nullable LeaderTracker leadership;
     private final InternalRoomRegistry internalRooms;
+    private volatile AuditLog auditLog = AuditLog.NONE;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile Consumer<Throwable> onFailure = reason -> {};
 
@@ -407,9 +409,14 @@ public final class DataNode {
         return featureLevel;
     }
 
-    /** Makes a room read-only for clients. Only one room can be reserved; it holds the audit log. */
-    public void reserveAuditRoom(byte[] name) {
-        internalRooms.reserve(name);
+    /** Sets the audit log, and makes its room read-only for clients. */
+    public void setAuditLog(AuditLog log, byte[] room) {
+        internalRooms.reserve(room);
+        auditLog = log;
+    }
+
+    public AuditLog auditLog() {
+        return auditLog;
     }
 
     public InternalRoomRegistry internalRooms() {

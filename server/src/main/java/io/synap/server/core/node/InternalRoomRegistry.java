@@ -73,6 +73,11 @@ public final class InternalRoomRegistry {
         }
     }
 
+    /** The name of the audit room. */
+    public byte[] reservedRoom() {
+        return reservedRoom.clone();
+    }
+
     boolean isReserved(long name, int length) {
         return RawMemory.contentEquals(name, length, reservedRoom);
     }

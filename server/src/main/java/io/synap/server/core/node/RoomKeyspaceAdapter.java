@@ -48,6 +48,7 @@ public final class RoomKeyspaceAdapter {
     private final OperationBatch batch = new OperationBatch();
     private final OperationWriter writer = new OperationWriter();
     private EffectivePermissions permissions = EffectivePermissions.NONE;
+    private byte @Nullable [] deletedRoom;
 
     RoomKeyspaceAdapter(DataNode node, ShardAccessor access) {
         this.node = node;
@@ -60,6 +61,13 @@ public final class RoomKeyspaceAdapter {
      */
     public void setPermissions(EffectivePermissions clientPermissions) {
         permissions = clientPermissions;
+    }
+
+    /** Returns the last room that was deleted as a key since the previous call; null if there is none. */
+    public byte @Nullable [] takeDeletedRoom() {
+        byte[] name = deletedRoom;
+        deletedRoom = null;
+        return name;
     }
 
     /** The room with this name in a locked shard, if it is a key for the client; otherwise null. */
@@ -187,6 +195,7 @@ public final class RoomKeyspaceAdapter {
             if (storesValue) {
                 return access.writeWithoutAdmission(shardIndex, operation, sink);
             }
+            deletedRoom = room.name();
             return removalOutcome(outcome);
         } finally {
             access.commit();

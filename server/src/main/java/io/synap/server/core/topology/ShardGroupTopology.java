@@ -91,6 +91,7 @@ public final class ShardGroupTopology {
 
     private final AtomicLong reportedIncarnation = new AtomicLong();
 
+    private final GroupClockLags clockLags = new GroupClockLags();
     private volatile String topologyRecord = "";
     private volatile int ownGroup = FIRST;
     private volatile List<Integer> otherGroupNumbers = List.of();
@@ -122,6 +123,10 @@ public final class ShardGroupTopology {
     /** The number of this node's group. */
     public int ownGroup() {
         return ownGroup;
+    }
+
+    public GroupClockLags clockLags() {
+        return clockLags;
     }
 
     /** The numbers of the other groups, ascending. */

@@ -125,11 +125,26 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** A string, bytes or a number as text for an error message; null for any other field. */
     public @Nullable String displayText(String name) {
-        JsonNode value = node.path(name);
+        return displayText(node.path(name));
+    }
+
+    /** Returns the elements of a list that {@link #displayText} can show. */
+    public List<String> displayTexts(String name) {
+        List<String> texts = new ArrayList<>();
+        for (JsonNode element : node.path(name)) {
+            String text = displayText(element);
+            if (text != null) {
+                texts.add(text);
+            }
+        }
+        return texts;
+    }
+
+    private static @Nullable String displayText(JsonNode value) {
         if (value instanceof BinaryNode bytes) {
             return new String(bytes.binaryValue(), StandardCharsets.UTF_8);
         }
-        return value.isTextual() || value.isIntegralNumber() ? value.asText() : null;
+        return value.isTextual() || value.isIntegralNumber() || value.isBoolean() ? value.asText() : null;
     }
 
     /** Copies the first of these fields that exists: a string, or bytes. */

@@ -11,6 +11,7 @@ import static io.synap.server.data.kv.KvFields.KEY;
 import static io.synap.server.data.kv.KvFields.REPLACE;
 import static io.synap.server.data.kv.KvFields.SOURCE;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -108,15 +109,18 @@ public final class KeyDescriptors {
             .redis("DEL", -2, KeySpec.ALL)
             .withMetricLabel("delete")
             .route(DELETE_ROUTE)
-            .route(CommandRoute.delete("/kv/del/{key}").compatible().withSummary("Delete a key."));
+            .route(CommandRoute.delete("/kv/del/{key}").compatible().withSummary("Delete a key."))
+            .audited(AuditRule.KEY_DELETION);
     static final CommandSpec UNLINK =
-            DEDUPLICATED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
+            DEDUPLICATED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST)
+            .audited(AuditRule.KEY_DELETION);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
             .takes(KvFields.KEYS)
             .returns(integer("deleted", "The number of deleted keys."))
             .onResource(ResourceKind.KEY, KvFields.KEYS)
             .withRetrySafety(RetrySafety.IN_SESSION)
-            .route(CommandRoute.post("/api/v1/kv/mdel"));
+            .route(CommandRoute.post("/api/v1/kv/mdel"))
+            .audited(AuditRule.KEY_DELETION);
     static final CommandSpec EXISTS = SINGLE_KEY
             .read("kv.exists", "Counts the keys that exist.")
             .returns(KEY, KvFields.EXISTS)
@@ -244,17 +248,20 @@ public final class KeyDescriptors {
             .with(CommandTrait.NEEDS_DISK);
     static final CommandSpec SWAPDB = ALL.readWrite("kv.swapdb", "Exchanges two databases.")
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
-            .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
+            .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)
+            .auditedAsDestructive("first", "second");
     static final CommandSpec FLUSHALL = ALL.write("kv.flushall", "Removes all keys.")
             .returns(KvFields.FLUSHED_COUNT)
             .redis("FLUSHALL", -1, KeySpec.NONE)
             .withMetricLabel("flush")
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)
-            .route(FLUSH_ROUTE);
+            .route(FLUSH_ROUTE)
+            .auditedAsDestructive();
     static final CommandSpec FLUSHDB = ALL.write("kv.flushdb", "Removes the keys of one database.")
             .variantOf(FLUSHALL)
             .redis("FLUSHDB", -1, KeySpec.NONE)
-            .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
+            .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)
+            .auditedAsDestructive();
 
     private KeyDescriptors() {}
 }

@@ -308,26 +308,30 @@ public final class QueueDescriptors {
             .route(CommandRoute.post("/api/v1/queues/{queue}/purge")
                     .withSummary("Remove messages: those that wait for delivery, all, or the dead letters."))
             .route(PURGE_DEAD_ROUTE)
-            .route(CommandRoute.post("/queue/{queue}/purge").compatible());
+            .route(CommandRoute.post("/queue/{queue}/purge").compatible())
+            .auditedAsDestructive("scope");
     static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
             .takes(optional(DeliveryFields.FORCE))
             .returns(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
             .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/queues/{queue}").withStatus(204))
-            .route(CommandRoute.delete("/queue/{queue}").compatible());
+            .route(CommandRoute.delete("/queue/{queue}").compatible())
+            .auditedAsDestructive();
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Pauses the delivery of messages.")
             .returns(SUCCESS, QueueSettingFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
             .with(CommandTrait.IN_TRANSACTION)
-            .route(CommandRoute.post("/api/v1/queues/{queue}/pause"));
+            .route(CommandRoute.post("/api/v1/queues/{queue}/pause"))
+            .auditedAsAdministrative();
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Resumes the delivery of messages.")
             .returns(SUCCESS, QueueSettingFields.PAUSED)
             .withRetrySafety(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
             .with(CommandTrait.IN_TRANSACTION)
-            .route(CommandRoute.post("/api/v1/queues/{queue}/resume"));
+            .route(CommandRoute.post("/api/v1/queues/{queue}/resume"))
+            .auditedAsAdministrative();
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
             .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
             .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)

@@ -1,5 +1,6 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -27,7 +28,12 @@ public final class ScriptDescriptors {
     static final CommandSpec SCRIPT =
             command("SCRIPT", "Loads, finds, removes and stops scripts.").redis("SCRIPT", -2, KeySpec.NONE);
     static final CommandSpec FUNCTION =
-            command("FUNCTION", "Loads, lists, removes and stops functions.").redis("FUNCTION", -2, KeySpec.NONE);
+            command("FUNCTION", "Loads, lists, removes and stops functions.").redis("FUNCTION", -2, KeySpec.NONE)
+            .audited(
+                    AuditRule.ofSubcommand("FLUSH", AuditRule.Kind.DESTRUCTIVE, "function.flush"),
+                    AuditRule.ofSubcommand("DELETE", AuditRule.Kind.DESTRUCTIVE, "function.delete", "library"),
+                    AuditRule.ofSubcommand("RESTORE", AuditRule.Kind.ADMINISTRATIVE, "function.restore"),
+                    AuditRule.ofSubcommand("LOAD", AuditRule.Kind.ADMINISTRATIVE, "function.load"));
 
     private ScriptDescriptors() {}
 

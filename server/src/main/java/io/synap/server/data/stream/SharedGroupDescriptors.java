@@ -21,6 +21,7 @@ import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
 import static io.synap.server.core.command.DeliveryFields.RELEASE;
 import static io.synap.server.data.stream.StreamDescriptors.FROM;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -232,7 +233,10 @@ public final class SharedGroupDescriptors {
                     Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
             .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
             .with(CommandTrait.NEEDS_DISK)
-            .withMetricLabel("group");
+            .withMetricLabel("group")
+            .audited(
+                    AuditRule.ofSubcommand("DESTROY", AuditRule.Kind.DESTRUCTIVE, "stream.group_delete", "room", "group"),
+                    AuditRule.ofSubcommand("SETID", AuditRule.Kind.ADMINISTRATIVE, "group.reset", "room", "group"));
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
             .takes(CommonCommandFields.PAGING)
             .returns(pageOf(ROOM_GROUP, "The groups."))
@@ -263,7 +267,8 @@ public final class SharedGroupDescriptors {
             .returns(CommonCommandFields.SUCCESS)
             .withMetricLabel("group")
             .with(CommandTrait.IN_TRANSACTION)
-            .route(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").withStatus(204));
+            .route(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").withStatus(204))
+            .auditedAsDestructive();
     public static final CommandSpec RECEIVE = ON_GROUP.write(
                     "stream.receive", "Delivers events of a group to a consumer, with optional long polling.")
             .needs(Permission.READ)
@@ -349,7 +354,8 @@ public final class SharedGroupDescriptors {
     public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
             .returns(DeliveryFields.PURGED)
-            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
+            .route(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"))
+            .auditedAsDestructive();
 
     private SharedGroupDescriptors() {}
 }

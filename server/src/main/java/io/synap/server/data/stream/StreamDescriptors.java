@@ -384,7 +384,8 @@ public final class StreamDescriptors {
             .returns(CommonCommandFields.SUCCESS, DELETED_NAME)
             .with(CommandTrait.IN_TRANSACTION)
             .route(CommandRoute.delete("/api/v1/streams/{room}").withStatus(204))
-            .route(CommandRoute.delete("/stream/{room}").compatible());
+            .route(CommandRoute.delete("/stream/{room}").compatible())
+            .auditedAsDestructive();
 
     private StreamDescriptors() {}
 }

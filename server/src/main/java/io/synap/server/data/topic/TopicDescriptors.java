@@ -168,7 +168,8 @@ public final class TopicDescriptors {
             .configure("topic.alter", "Adds partitions to a topic, or changes the settings of all its partitions.")
             .takes(optional(NUM_PARTITIONS, RETENTION, COMPACTION))
             .returns(SUCCESS, TOPIC, NUM_PARTITIONS)
-            .route(patch("/api/v1/topics/{topic}"));
+            .route(patch("/api/v1/topics/{topic}"))
+            .auditedAsAdministrative("num_partitions");
     public static final CommandSpec TOPIC_PUBLISH = TOPIC_COMMANDS
             .write("topic.publish", "Appends an event, or several atomically, to a topic.")
             .takes(
@@ -227,7 +228,8 @@ public final class TopicDescriptors {
             .configure("topic.delete", "Removes a topic with its events and its groups.")
             .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
             .route(delete("/api/v1/topics/{topic}").withStatus(204))
-            .route(delete("/topics/{topic}").compatible());
+            .route(delete("/topics/{topic}").compatible())
+            .auditedAsDestructive();
     public static final CommandSpec GROUP_CREATE = SINGLE_GROUP_COMMANDS
             .configure("group.create", "Creates a group that reads a topic or a room.")
             .takes(optional(TOPIC, ROOM, PARTITION_COUNT, STRATEGY), SESSION_TIMEOUT)
@@ -300,7 +302,8 @@ public final class TopicDescriptors {
             .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, RESET_TO))
             .returns(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
             .route(post("/api/v1/consumer-groups/{group}/offsets/reset"))
-            .route(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
+            .route(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"))
+            .auditedAsAdministrative();
     public static final CommandSpec GROUP_STATS = SINGLE_GROUP_COMMANDS
             .read("group.stats", "Returns the members, the offsets and the lag of a group.")
             .takes(RequestedCharts.ARGUMENT)
@@ -325,7 +328,8 @@ public final class TopicDescriptors {
     public static final CommandSpec GROUP_DELETE = SINGLE_GROUP_COMMANDS
             .configure("group.delete", "Removes a group with its offsets.")
             .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
-            .route(delete("/api/v1/consumer-groups/{group}").withStatus(204));
+            .route(delete("/api/v1/consumer-groups/{group}").withStatus(204))
+            .auditedAsDestructive();
 
     private TopicDescriptors() {}
 }

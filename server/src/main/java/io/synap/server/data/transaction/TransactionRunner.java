@@ -253,7 +253,7 @@ final class TransactionRunner {
                 ResourceAccessFilter.of(step.command().spec(), call.identity().permissions());
         TransactionStepCall stepCall = new TransactionStepCall(
                 executor, call, transaction.onError(), accessFilter, step.payload(), out, sizeMax);
-        step.command().handler().handle(stepCall);
+        executor.auditor().runStep(executor.currentReply(), step.command(), stepCall);
         // Fail if the result that was just written exceeds the limit.
         stepCall.ensureCapacity(0);
     }

@@ -17,6 +17,8 @@ import io.synap.server.core.dispatch.SubscriptionDescriptors;
 import io.synap.server.core.dispatch.SubscriptionHandlers;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.data.audit.AuditDescriptors;
+import io.synap.server.data.audit.AuditListHandler;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.HashDescriptors;
 import io.synap.server.data.collection.ListDescriptors;
@@ -231,11 +233,13 @@ public enum ServerFeature {
             ServerCommandDescriptors.ALL,
             ClusterDescriptors.ALL,
             AccountDescriptors.ALL,
-            PerformanceDescriptors.ALL) {
+            PerformanceDescriptors.ALL,
+            AuditDescriptors.ALL) {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             new SubscriptionHandlers().register(loop.registry);
             RequestCancellation.register(loop.registry);
+            AuditListHandler.register(loop.executor, handlerDependencies.node(), handlerDependencies.limits());
             var _ = new ServerAdminHandlers(
                     handlerDependencies.admin(), handlerDependencies.connectionRegistry(), loop.registry);
             var _ = new PerformanceHandlers(handlerDependencies.performance(), loop.registry);

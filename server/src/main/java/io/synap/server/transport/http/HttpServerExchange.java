@@ -242,8 +242,18 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
+    protected List<String> pathVariableNames() {
+        return entry == null ? List.of() : route().declared().pathVariableNames();
+    }
+
+    @Override
+    protected List<String> argumentTexts(String name) {
+        return fields().displayTexts(name);
+    }
+
+    @Override
     protected @Nullable String argumentText(String name) {
-        int index = entry == null ? -1 : route().declared().pathVariableNames().indexOf(name);
+        int index = pathVariableNames().indexOf(name);
         try {
             if (index < 0) {
                 return call == null ? null : call.arguments().fields().displayText(name);

@@ -288,6 +288,11 @@ final class InProcessRespCall implements RespCaller {
         return started;
     }
 
+    @Override
+    public @Nullable SuspendedCommand suspension() {
+        return suspension;
+    }
+
     /**
      * Schedules the final reply of a suspended command, and always returns true. The attempt is told that it has timed
      * out, so that it must reply. It runs as a separate task, because another command may be using the reply encoder.

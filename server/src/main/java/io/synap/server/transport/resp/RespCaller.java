@@ -21,6 +21,10 @@ public interface RespCaller {
     /** Suspends the current command. No further command runs until it has its reply. */
     SuspendedCommand suspend();
 
+    /** The suspended command; null if there is none. */
+    @Nullable
+    SuspendedCommand suspension();
+
     /**
      * Runs an attempt to reply to the suspended command.
      *

@@ -423,8 +423,17 @@ public final class RespCommandContext {
         }
     }
 
-    /** Calls the handler of a command, or continues the steps that it has passed to {@link #runResumable}. */
+    /** Calls the handler of a command, and applies its audit rules. */
     void handle(RespCommandEntry command) {
+        if (command.isAudited()) {
+            RespCommandAuditor.handle(this, command);
+        } else {
+            invokeHandler(command);
+        }
+    }
+
+    /** Calls the handler of a command, or continues the steps that it has passed to {@link #runResumable}. */
+    void invokeHandler(RespCommandEntry command) {
         ResumableCommand started = progress == null ? null : progress.takeCommand();
         try {
             if (started == null) {

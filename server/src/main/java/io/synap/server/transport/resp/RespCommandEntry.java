@@ -27,6 +27,7 @@ public record RespCommandEntry(
         String lowerName,
         boolean writes,
         boolean isFast,
+        boolean isAudited,
         int memberIndex,
         TransactionRole transactionRole,
         RespCommandHandler handler) {
@@ -65,8 +66,9 @@ public record RespCommandEntry(
             case HASH, SET, SORTED_SET -> !isFast ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
             default -> 0;
         };
+        boolean isAudited = !spec.auditRules().isEmpty();
         return new RespCommandEntry(
-                index, spec, name, spec.writes(), isFast, memberIndex, TransactionRole.of(name), handler);
+                index, spec, name, spec.writes(), isFast, isAudited, memberIndex, TransactionRole.of(name), handler);
     }
 
     /** Whether the number of arguments is valid, including the name. */

@@ -126,6 +126,11 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return blockReasons.suspend();
     }
 
+    @Override
+    public @Nullable SuspendedCommand suspension() {
+        return blockReasons.suspension();
+    }
+
     /** Returns the command that this connection has suspended. It must have one. */
     public SuspendedCommand suspendedCommand() {
         return Objects.requireNonNull(blockReasons.suspension());

@@ -25,6 +25,7 @@ public final class SuspendedCommand {
     private final EventExecutor eventLoop;
     private @Nullable Future<?> timer;
     private @Nullable Runnable onEnd;
+    private @Nullable Runnable onSuccess;
     /** The reply if the command ends without a result. It is only set for commands that CLIENT UNBLOCK can end. */
     private volatile @Nullable Consumer<RespReplyEncoder> emptyReply;
 
@@ -72,10 +73,36 @@ public final class SuspendedCommand {
     }
 
     private void writeReply(long awaitedPosition, Consumer<RespReplyEncoder> replyWriter) {
+        Runnable action = onSuccess;
+        onSuccess = null;
+        if (action != null && isSuccess(replyWriter)) {
+            action.run();
+        }
         var _ = caller.tryReply(this, awaitedPosition, (reply, last) -> {
             replyWriter.accept(reply);
             return true;
         });
+    }
+
+    private boolean isSuccess(Consumer<RespReplyEncoder> replyWriter) {
+        RespReplyEncoder trial = caller.loop().newReply(/* resp3= */ false);
+        try {
+            replyWriter.accept(trial);
+            return trial.errorCount() == 0;
+        } catch (SynapException _) {
+            // The client gets this error when the writer runs for its reply.
+            return false;
+        } finally {
+            trial.discard();
+        }
+    }
+
+    /**
+     * Sets the callback that runs when the command is completed without an error, also after its connection has closed.
+     * The writer of the reply then runs twice, so it must have no side effect.
+     */
+    void onSuccess(Runnable action) {
+        onSuccess = action;
     }
 
     /** Sets the callback that runs when the command is completed or its connection closes. */

@@ -20,6 +20,7 @@ class CliCommandCoverageTest {
         apikey.create                key add
         apikey.list                  key list
         apikey.remove                key remove
+        audit.list                   audit
         auth.login                   command
         auth.logout                  command
         auth.me                      user me

@@ -181,6 +181,7 @@ public final class CommandSamples {
         config.reload {}
         config.set {'name':'memory.policy','value':'noeviction'}
         slowlog.list {}
+        audit.list {'destructive':true,'limit':10}
         slowlog.reset {}
         performance.record_metric {'name':'job_seconds','type':'histogram','values':[0.5,2],'labels':{'kind':'mail'}}
         performance.record_metric {'name':'jobs','type':'counter'}

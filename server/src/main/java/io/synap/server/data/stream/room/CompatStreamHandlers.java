@@ -7,6 +7,7 @@ import io.synap.protocol.oplog.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.RoomSubscriberCounts;
@@ -115,7 +116,8 @@ final class CompatStreamHandlers {
 
     private void list(CommandCall call) {
         if (!adapter.access().groups().servesAll()) {
-            StreamHandlerRegistry.ROOMS.respondWithAllNames(call, adapter.access(), names -> {
+            StreamHandlerRegistry.ROOMS.respondWithAllNames(call, adapter.access(), all -> {
+                List<Bytes> names = all.stream().filter(this::isListed).toList();
                 ResultEncoder out = call.out().beginObject().name("rooms").beginArray();
                 names.forEach(name -> out.text(RoomIdentity.text(name.toArray())));
                 endList(
@@ -144,6 +146,12 @@ final class CompatStreamHandlers {
                     }
                 },
                 (out, count, cursor) -> endList(out, count, internal)));
+    }
+
+    /** As in {@link RoomListWriter}, the audit room is not listed. */
+    private boolean isListed(Bytes name) {
+        NativeByteString room = new NativeByteString().set(name.toArray());
+        return !adapter.access().isReservedRoom(room.address(), room.length());
     }
 
     private static void endList(ResultEncoder out, int count, List<String> internal) {

@@ -123,6 +123,14 @@ final class RoomListWriter implements SlicedReplyWriter {
         return false;
     }
 
+    /** A flushed server has no rooms for its clients, so only an internal prefix selects the audit room. */
+    private boolean isListed(byte[] name) {
+        nameBuffer.set(name);
+        return Bytes.startsWith(name, prefix)
+                && allowed.contains(nameBuffer)
+                && (!access.isReservedRoom(nameBuffer.address(), nameBuffer.length()) || access.isInternalRoom(prefix));
+    }
+
     private String cursor() {
         byte[] name = after == null ? new byte[0] : after;
         return shard + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(name);
@@ -145,7 +153,7 @@ final class RoomListWriter implements SlicedReplyWriter {
                 }
                 visited++;
                 after = room.name();
-                if (Bytes.startsWith(room.name(), prefix) && allowed.contains(nameBuffer.set(room.name()))) {
+                if (isListed(room.name())) {
                     sliceRooms.add(RoomStatsSnapshot.of(room, access));
                 }
             }

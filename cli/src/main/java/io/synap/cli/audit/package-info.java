@@ -1,0 +1,5 @@
+/** The command that lists the audit log. */
+@NullMarked
+package io.synap.cli.audit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,99 @@
+package io.synap.server.transport.resp;
+
+import io.synap.protocol.command.AuditRule;
+import io.synap.server.core.dispatch.PendingAuditEvent;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.ClientIdentity;
+import java.nio.charset.StandardCharsets;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the {@link AuditRule}s to Redis commands: those of connections, transactions and scripts, and those that other
+ * transports execute in process. Stateless.
+ */
+final class RespCommandAuditor {
+    private RespCommandAuditor() {}
+
+    /** Calls the handler of a command that has audit rules, and records its event if it takes effect. */
+    static void handle(RespCommandContext call, RespCommandEntry command) {
+        ShardAccessor access = call.access();
+        SuspendedCommand enclosing = call.caller().suspension();
+        long effectsBefore = access.effectCount();
+        int errorsBefore = call.reply().errorCount();
+        var _ = access.rooms().takeDeletedRoom();
+        call.invokeHandler(command);
+        AuditRule rule = ruleOf(call, command);
+        if (rule == null
+                || call.isPostponed()
+                || call.reply().errorCount() != errorsBefore
+                || call.caller().client().identity().equals(ClientIdentity.SERVER)) {
+            return;
+        }
+        SuspendedCommand suspension = call.caller().suspension();
+        if (suspension != null && !suspension.equals(enclosing)) {
+            PendingAuditEvent event = describe(call, rule);
+            event.coverOtherGroups();
+            suspension.onSuccess(event::record);
+        } else if (!command.writes()) {
+            // No rollback undoes such a command.
+            describe(call, rule).record();
+        } else if (access.effectCount() != effectsBefore) {
+            recordWrite(call, rule);
+        }
+    }
+
+    private static @Nullable AuditRule ruleOf(RespCommandContext call, RespCommandEntry command) {
+        for (int index = 0; index < command.spec().auditRules().size(); index++) {
+            AuditRule rule = command.spec().auditRules().get(index);
+            if (rule.subcommand().isEmpty() || call.is(1, rule.subcommand())) {
+                return rule;
+            }
+        }
+        return null;
+    }
+
+    private static void recordWrite(RespCommandContext call, AuditRule rule) {
+        if (rule.kind() != AuditRule.Kind.KEY_DELETION) {
+            describe(call, rule).recordOnCommit(call.access());
+            return;
+        }
+        byte[] room = call.access().rooms().takeDeletedRoom();
+        if (room != null) {
+            PendingAuditEvent event = newEvent(call, AuditRule.ROOM_DELETION);
+            event.show("room", new String(room, StandardCharsets.UTF_8));
+            event.recordOnCommit(call.access());
+        }
+        if (call.count() > AuditRule.BULK_DELETION_KEYS_MIN) {
+            PendingAuditEvent event = newEvent(call, rule);
+            event.showKeys(call.count() - 1, index -> call.utf8(index + 1));
+            event.recordOnCommit(call.access());
+        }
+    }
+
+    private static PendingAuditEvent describe(RespCommandContext call, AuditRule rule) {
+        PendingAuditEvent event = newEvent(call, rule);
+        int first = rule.subcommand().isEmpty() ? 1 : 2;
+        if (rule.kind() == AuditRule.Kind.SETTINGS) {
+            StringJoiner names = new StringJoiner(", ");
+            for (int index = first; index < call.count(); index += 2) {
+                names.add(call.utf8(index));
+            }
+            event.show(rule.arguments().getFirst(), names.toString());
+            return event;
+        }
+        for (int index = 0; index < rule.arguments().size() && first + index < call.count(); index++) {
+            event.show(rule.arguments().get(index), call.utf8(first + index));
+        }
+        return event;
+    }
+
+    private static PendingAuditEvent newEvent(RespCommandContext call, AuditRule rule) {
+        PendingAuditEvent event = new PendingAuditEvent(
+                call.loop().node(), call.access(), rule, call.caller().client());
+        if (rule.isDestructive() && call.access().database() != 0) {
+            event.show("database", Integer.toString(call.access().database()));
+        }
+        return event;
+    }
+}
