@@ -4,6 +4,7 @@ import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.PlainTextFormatter;
 import io.synap.cli.output.TableColumns;
@@ -60,7 +61,14 @@ public final class AuditCliCommand {
     }
 
     private static String dataFolders(CliInvocation run, Value event) {
-        return event.get("details").get("shard_group").isNull() ? "DATA_FOLDER" : "DATA_FOLDER_OF_EACH_GROUP...";
+        if (!event.get("details").get("shard_group").isNull()) {
+            return "DATA_FOLDER_OF_EACH_GROUP...";
+        }
+        Value undo = run.call("info", new CliRequestBuilder()).get("undo");
+        return (undo.isNull() ? undo : undo.get("data_folder"))
+                .textIfAny()
+                .map(folder -> folder.matches("[\\w./-]+") ? folder : "'" + folder.replace("'", "'\\''") + "'")
+                .orElse("DATA_FOLDER");
     }
 
     private static String format(Value millis) {

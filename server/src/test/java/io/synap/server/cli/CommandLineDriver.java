@@ -16,7 +16,7 @@ public final class CommandLineDriver {
     private final Map<String, String> environment;
     private TerminalInfo terminal = TerminalInfo.NONE;
 
-    CommandLineDriver(int httpPort, int respPort) {
+    public CommandLineDriver(int httpPort, int respPort) {
         environment = Map.of("SYNAP_SERVER", "127.0.0.1:" + httpPort, "SYNAP_RESP", "127.0.0.1:" + respPort);
     }
 

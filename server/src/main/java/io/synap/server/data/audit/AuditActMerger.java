@@ -26,7 +26,7 @@ final class AuditActMerger {
     private static final class Window {
         private final long sinceNanos;
         private int separateActs;
-        private @Nullable Map<String, String> mergedDetails;
+        private @Nullable AuditEvent merged;
 
         Window(long sinceNanos) {
             this.sinceNanos = sinceNanos;
@@ -55,12 +55,14 @@ final class AuditActMerger {
         }
         Map<String, String> details = new HashMap<>(act.details());
         details.putIfAbsent(AuditEvent.COUNT, "1");
-        Map<String, String> merged = window.mergedDetails;
-        if (merged == null) {
-            window.mergedDetails = details;
-        } else {
-            details.forEach((name, value) -> merged.merge(name, value, (first, next) -> merge(name, first, next)));
-        }
+        AuditEvent earlier =
+                window.merged == null ? new AuditEvent(act.type(), act.user(), act.address(), Map.of()) : window.merged;
+        earlier.details().forEach((name, first) -> details.merge(name, first, (next, _) -> merge(name, first, next)));
+        window.merged = new AuditEvent(
+                act.type(),
+                earlier.user().equals(act.user()) ? act.user() : "",
+                earlier.address().equals(act.address()) ? act.address() : "",
+                Map.copyOf(details));
     }
 
     private static String merge(String name, String first, String next) {
@@ -80,20 +82,16 @@ final class AuditActMerger {
     /** Removes and returns the merged events whose window has ended, or all merged events. */
     synchronized List<AuditEvent> takeMerged(long nowNanos, boolean takesAll) {
         List<AuditEvent> merged = new ArrayList<>();
-        for (Iterator<Map.Entry<AuditEvent.Source, Window>> entries =
-                        windows.entrySet().iterator();
-                entries.hasNext(); ) {
-            Map.Entry<AuditEvent.Source, Window> entry = entries.next();
-            AuditEvent.Source source = entry.getKey();
-            Window window = entry.getValue();
+        for (Iterator<Window> oldestFirst = windows.values().iterator(); oldestFirst.hasNext(); ) {
+            Window window = oldestFirst.next();
             if (nowNanos - window.sinceNanos >= windowNanos) {
-                entries.remove();
+                oldestFirst.remove();
             } else if (!takesAll) {
                 break;
             }
-            if (window.mergedDetails != null) {
-                merged.add(AuditEvent.of(source.type(), source.user(), source.address(), window.mergedDetails));
-                window.mergedDetails = null;
+            if (window.merged != null) {
+                merged.add(window.merged);
+                window.merged = null;
             }
         }
         return merged;

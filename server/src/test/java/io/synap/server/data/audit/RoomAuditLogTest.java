@@ -14,11 +14,11 @@ import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.StreamEventFieldFormat;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamService;
 import java.nio.charset.StandardCharsets;
@@ -156,9 +156,62 @@ final class RoomAuditLogTest {
                 .hasSize(6);
     }
 
-    private static String text(StreamEventFieldCursor event, int field) {
-        assertThat(event.seek(field)).isTrue();
-        return new String(RawMemory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
+    private static Map<String, String> act(long timeMillis, String queue) {
+        return Map.of(
+                AuditLog.TIME_MS,
+                Long.toString(timeMillis),
+                AuditLog.RESTORE_UNTIL_MS,
+                Long.toString(timeMillis - 1),
+                "queue",
+                queue);
+    }
+
+    @Test
+    void frequentActsAreMergedWithTheirEarliestTimes() {
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            log.record("user.created", "root", "10.0.0.3", Map.of());
+            for (int i = 0; i < AuditActMerger.SEPARATE_ACTS_MAX; i++) {
+                log.record("queue.purge", "app", "10.0.0.1", act(100 + i, "q" + i));
+            }
+            log.record("queue.purge", "app", "10.0.0.1", act(300, "a"));
+            log.record("queue.purge", "app", "10.0.0.1", act(200, "b"));
+            log.record("queue.purge", "app", "10.0.0.1", act(400, "a"));
+        }
+        assertThat(events())
+                .hasSize(2 + AuditActMerger.SEPARATE_ACTS_MAX)
+                .endsWith("queue.purge app {\"address\":\"10.0.0.1\",\"count\":3,\"queue\":\"a, b\","
+                        + "\"restore_until_ms\":199,\"time_ms\":200}");
+    }
+
+    @Test
+    void floodOfActsFromManyClientsKeepsARareActAlsoAfterARestart() {
+        for (int run = 0; run < 2; run++) {
+            try (RoomAuditLog log = new RoomAuditLog(node, "audit", 20, HOUR_MILLIS)) {
+                log.record("user.created", "root", "10.0.0.3", Map.of());
+                for (int i = 0; i < 10_000; i++) {
+                    log.record("queue.delete", "app" + i % 2_000, "10.0.0.1", act(i, "temporary" + i));
+                    if (run == 0 && i == 9_000) {
+                        log.record("kv.flushall", "ann", "10.0.0.2", act(i, ""));
+                    }
+                }
+                assertThat(log.lostEvents()).isZero();
+            }
+        }
+        assertThat(events()).hasSize(20).anyMatch(event -> event.startsWith("kv.flushall ann"));
+    }
+
+    @Test
+    void actsOfAServerWithoutOperationsWaitForItsFirstWriteOrForAReader() {
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            log.record("config.set", "ann", "10.0.0.1", act(1, ""));
+        }
+        assertThat(engine.usedBytes()).isZero();
+
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            log.record("config.reload", "ann", "10.0.0.1", act(2, ""));
+            var _ = log.flush();
+        }
+        assertThat(events()).singleElement().asString().startsWith("config.reload ann");
     }
 
     /** Name, user and data of each event. */
@@ -175,7 +228,7 @@ final class RoomAuditLogTest {
                                 StreamEventFieldFormat.EVENT,
                                 StreamEventFieldFormat.USER_ID,
                                 StreamEventFieldFormat.DATA)
-                        .map(field -> text(cursor.of(event), field))
+                        .map(field -> AuditEvent.storedText(cursor.of(event), field))
                         .collect(Collectors.joining(" ")));
             }
         } finally {
