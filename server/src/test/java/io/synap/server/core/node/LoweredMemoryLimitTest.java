@@ -29,6 +29,8 @@ final class LoweredMemoryLimitTest {
     }
 
     private static void awaitLimit(TestServer server) {
+        // The audit event of CONFIG SET needs memory too.
+        server.node().auditLog().flush().toCompletableFuture().join();
         Eventually.until(() -> !server.node().budget().exceedsMax());
         assertThat(server.engine().usedBytes()).isGreaterThan(LIMIT_BYTES - (1 << 20));
     }
