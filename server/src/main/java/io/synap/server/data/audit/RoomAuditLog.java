@@ -51,7 +51,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final int TRACKED_EVENTS_MAX = 1_024;
     private static final int EVENT_BYTES_MAX = 64 * 1024;
     private static final long CLOSE_MILLIS_MAX = 5_000;
-    private static final long FLUSH_MILLIS_MAX = 2_000;
+    private static final long FLUSH_MILLIS_MAX = 5_000;
     private static final long POLL_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final int HELD_ACTS_MAX = 256;
 

@@ -35,7 +35,7 @@ final class AuditCatalogueTest {
                     "server.save server.bgsave server.bgrewriteaof server.failover",
                     // An event is a write, after which the replicas would no longer have the data of their primary.
                     "server.shutdown replication.promote_group")
-            .flatMap(line -> Stream.of(line.split(" ")))
+            .flatMap(line -> Stream.of(line.split(" ", -1)))
             .toList();
 
     private static boolean needsDecision(CommandSpec command) {

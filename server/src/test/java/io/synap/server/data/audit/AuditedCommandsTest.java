@@ -70,7 +70,7 @@ final class AuditedCommandsTest {
     private static void redis(String... commands) throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             for (String command : commands) {
-                var _ = client.call(command.split(" "));
+                var _ = client.call(command.split(" ", -1));
             }
         }
     }
