@@ -35,6 +35,7 @@ public final class OperationFlags {
     /**
      * The form of a queue operation that needs feature level 10. QUEUE_PUBLISH: a message has a
      * {@link QueueMessageExtension}. QUEUE_ACK: it has a result. QUEUE_EXTEND: it sets an annotation instead of the lease.
+     * QUEUE_ADOPT: it imports messages.
      */
     public static final int EXTENDED = 1 << 12;
 

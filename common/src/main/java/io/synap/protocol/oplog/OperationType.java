@@ -79,7 +79,7 @@ public final class OperationType {
     public static final byte QUEUE_END_REDRIVE = 27;
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
-    /** Give a message key to an existing message or dead letter. */
+    /** Give a message key to an existing message or dead letter, or import messages. */
     public static final byte QUEUE_ADOPT = 29;
     /** Store the outcome of a message that no longer exists. */
     public static final byte QUEUE_STORE_OUTCOME = 30;

@@ -3,6 +3,7 @@ package io.synap.protocol.oplog;
 import io.synap.protocol.operation.DeathReason;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongUnaryOperator;
 
 /**
  * A change of a queue. Times are in milliseconds, relative to the time of the operation.
@@ -94,6 +95,9 @@ public sealed interface QueueOperation extends Operation {
             Bytes orderingKey,
             List<Header> headers,
             QueueMessageExtension extension) {
+        /** The limit of {@link #headersBytes}. */
+        public static final int HEADERS_BYTES_MAX = 16 * 1024;
+
         /** A message without an extension. */
         public Message(
                 Bytes payload,
@@ -114,6 +118,11 @@ public sealed interface QueueOperation extends Operation {
                     orderingKey,
                     headers,
                     QueueMessageExtension.NONE);
+        }
+
+        /** The total size of the headers: names, values, and four bytes for each header. */
+        int headersBytes() {
+            return QueueOperationCodec.encodedLength(headers);
         }
     }
 
@@ -194,6 +203,32 @@ public sealed interface QueueOperation extends Operation {
             implements QueueOperation {
         public StoreOutcome {
             QueueMessageExtension.checkKeyed(key, origin, annotation);
+        }
+    }
+
+    /**
+     * Adds the messages and dead letters of another state of the queue, unless it has them. The queue remembers how far
+     * it has imported its latest source, and skips all positions up to there. So the batches of a source must be sent in
+     * the order of their positions. Any other source, even with no messages, starts again.
+     *
+     * @param source identifies the content of the source queue
+     * @param highestId the highest id in any batch of the source
+     */
+    record Import(Bytes queue, long source, long highestId, List<ImportedQueueMessage> messages)
+            implements QueueOperation {
+        public Import {
+            ImportedQueueMessage.checkRange("highest id", highestId, 0, ImportedQueueMessage.ID_MAX);
+            messages.forEach(message ->
+                    ImportedQueueMessage.checkRange("id", message.state().id(), 1, highestId));
+        }
+
+        /** See {@link ImportedQueueMessage#withTimes}. */
+        public Import withTimes(LongUnaryOperator conversion) {
+            return new Import(
+                    queue,
+                    source,
+                    highestId,
+                    messages.stream().map(each -> each.withTimes(conversion)).toList());
         }
     }
 

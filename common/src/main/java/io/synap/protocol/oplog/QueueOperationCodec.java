@@ -6,6 +6,7 @@ import io.synap.protocol.oplog.QueueOperation.Header;
 import io.synap.protocol.oplog.QueueOperation.Message;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueOperation.Receipt;
+import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,8 @@ import java.util.Map;
  * QUEUE_END_REDRIVE    nothing
  * QUEUE_REMOVE         u8 1 if only dead letters else 0, and {@link #CLEARS_DEDUP_IDS}; for each message: i64 id
  * QUEUE_ADOPT          i64 id, u8 1 if trusted else 0, keyed fields
+ *                      with {@link OperationFlags#EXTENDED}, an import: i32 number of messages, i64 source, i64 highest
+ *                      id, and each {@link ImportedQueueMessage}
  * QUEUE_STORE_OUTCOME  u8 status, i64 id, i32 deliveries, i64 published, i64 ended, keyed fields, bytes error,
  *                      headers, bytes result
  * </pre>
@@ -177,6 +180,10 @@ public final class QueueOperationCodec {
                                 + adopt.origin().length()
                                 + adopt.annotation().length();
                     case QueueOperation.StoreOutcome store -> variableLength(store);
+                    case QueueOperation.Import batch ->
+                        batch.messages().stream()
+                                .mapToInt(ImportedQueueMessage::encodedLengthMax)
+                                .sum();
                     case QueueOperation.Delete ignored -> 0;
                     case QueueOperation.Purge ignored -> 0;
                     case QueueOperation.EndRedrive ignored -> 0;
@@ -192,7 +199,7 @@ public final class QueueOperationCodec {
                 + store.result().length();
     }
 
-    private static int encodedLength(List<Header> headers) {
+    static int encodedLength(List<Header> headers) {
         int length = 0;
         for (Header header : headers) {
             length += 4 + header.name().length() + header.value().length();
@@ -200,7 +207,7 @@ public final class QueueOperationCodec {
         return length;
     }
 
-    private static int encodedLengthMax(Message message) {
+    static int encodedLengthMax(Message message) {
         return FIXED_BYTES_MAX
                 + message.payload().length()
                 + message.dedupId().length()
@@ -258,6 +265,7 @@ public final class QueueOperationCodec {
                 putAnnotation(writer, annotate.receipt(), annotate.annotation()).putBytes(annotate.result());
             case QueueOperation.Adopt adopt -> putAdopt(writer, adopt);
             case QueueOperation.StoreOutcome store -> putStoreOutcome(writer, store);
+            case QueueOperation.Import batch -> putImport(writer, batch);
             case QueueOperation.Delete ignored -> {}
             case QueueOperation.EndRedrive ignored -> {}
         }
@@ -278,6 +286,55 @@ public final class QueueOperationCodec {
                 .putShortBytes(adopt.key())
                 .putShortBytes(adopt.origin())
                 .putShortBytes(adopt.annotation());
+    }
+
+    private static void putImport(OperationWriter writer, QueueOperation.Import batch) {
+        writer.addFlag(OperationFlags.EXTENDED)
+                .putInt(batch.messages().size())
+                .putLong(batch.source())
+                .putLong(batch.highestId());
+        batch.messages().forEach(message -> message.writeTo(writer));
+    }
+
+    /** Returns the body of an import, which is also its form in a request. */
+    public static byte[] importBody(QueueOperation.Import batch) {
+        OperationWriter writer = OperationWriter.forOneOperation();
+        try {
+            long operation = write(batch, writer);
+            return RawMemory.toArray(EncodedOperation.valueAddress(operation), EncodedOperation.valueLength(operation));
+        } finally {
+            // The buffer's memory lives as long as the writer is reachable.
+            Reference.reachabilityFence(writer);
+        }
+    }
+
+    /**
+     * Reads the body of an import, which need not be well-formed.
+     *
+     * @throws IllegalArgumentException if a value is invalid
+     * @throws IllegalStateException if the body is truncated
+     */
+    public static QueueOperation.Import readImport(Bytes queue, OperationBodyReader body) {
+        int count = body.getInt();
+        long source = body.getLong();
+        long highestId = body.getLong();
+        List<ImportedQueueMessage> messages = new ArrayList<>();
+        while (body.hasMore()) {
+            messages.add(ImportedQueueMessage.read(body));
+        }
+        ImportedQueueMessage.checkRange("number of messages", count, messages.size(), messages.size());
+        return new QueueOperation.Import(queue, source, highestId, messages);
+    }
+
+    /** Whether the operation at this native address is a {@link QueueOperation.Import}. */
+    public static boolean isImport(long operation) {
+        return EncodedOperation.type(operation) == OperationType.QUEUE_ADOPT
+                && EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED);
+    }
+
+    /** Counts the messages of the import at this native address. */
+    public static int importedCount(long operation) {
+        return RawMemory.getInt(EncodedOperation.valueAddress(operation));
     }
 
     private static void putStoreOutcome(OperationWriter writer, QueueOperation.StoreOutcome store) {
@@ -314,6 +371,7 @@ public final class QueueOperationCodec {
             case QueueOperation.Complete ignored -> OperationType.QUEUE_ACK;
             case QueueOperation.Annotate ignored -> OperationType.QUEUE_EXTEND;
             case QueueOperation.Adopt ignored -> OperationType.QUEUE_ADOPT;
+            case QueueOperation.Import ignored -> OperationType.QUEUE_ADOPT;
             case QueueOperation.StoreOutcome ignored -> OperationType.QUEUE_STORE_OUTCOME;
         };
     }
@@ -322,7 +380,7 @@ public final class QueueOperationCodec {
         receipts.forEach(receipt -> writer.putLong(receipt.id()).putInt(receipt.delivery()));
     }
 
-    private static void putMessage(OperationWriter writer, Message message) {
+    static void putMessage(OperationWriter writer, Message message) {
         int flags = DROPS_BY_ID
                 | (message.priority() >= 0 ? HAS_PRIORITY : 0)
                 | (message.delayMillis() != 0 ? HAS_DELAY : 0)
@@ -413,7 +471,7 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_END_REDRIVE -> new QueueOperation.EndRedrive(queue);
             case OperationType.QUEUE_REMOVE ->
                 new QueueOperation.Remove(queue, (body.getByte() & 1) != 0, readIds(body));
-            case OperationType.QUEUE_ADOPT -> readAdopt(queue, body);
+            case OperationType.QUEUE_ADOPT -> isExtended ? readImport(queue, body) : readAdopt(queue, body);
             case OperationType.QUEUE_STORE_OUTCOME -> readStoreOutcome(queue, body);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
@@ -491,19 +549,23 @@ public final class QueueOperationCodec {
     private static List<Message> readMessages(OperationBodyReader body) {
         List<Message> messages = new ArrayList<>();
         while (body.hasMore()) {
-            int flags = body.getByte();
-            int priority = (flags & HAS_PRIORITY) != 0 ? body.getByte() : -1;
-            long delay = (flags & HAS_DELAY) != 0 ? body.getLong() : 0;
-            long ttl = (flags & HAS_TTL) != 0 ? body.getLong() : 0;
-            int maxDeliveries = (flags & HAS_MAX_DELIVERIES) != 0 ? body.getInt() : 0;
-            Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? readBytes(body) : Bytes.EMPTY;
-            Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? readBytes(body) : Bytes.EMPTY;
-            List<Header> headers = (flags & HAS_HEADERS) != 0 ? readHeaders(body) : List.of();
-            QueueMessageExtension extension = QueueMessageExtension.read(body);
-            messages.add(new Message(
-                    readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers, extension));
+            messages.add(readMessage(body));
         }
         return messages;
+    }
+
+    static Message readMessage(OperationBodyReader body) {
+        int flags = body.getByte();
+        int priority = (flags & HAS_PRIORITY) != 0 ? body.getByte() : -1;
+        long delay = (flags & HAS_DELAY) != 0 ? body.getLong() : 0;
+        long ttl = (flags & HAS_TTL) != 0 ? body.getLong() : 0;
+        int maxDeliveries = (flags & HAS_MAX_DELIVERIES) != 0 ? body.getInt() : 0;
+        Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? readBytes(body) : Bytes.EMPTY;
+        Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? readBytes(body) : Bytes.EMPTY;
+        List<Header> headers = (flags & HAS_HEADERS) != 0 ? readHeaders(body) : List.of();
+        QueueMessageExtension extension = QueueMessageExtension.read(body);
+        return new Message(
+                readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers, extension);
     }
 
     private static List<Header> readHeaders(OperationBodyReader body) {

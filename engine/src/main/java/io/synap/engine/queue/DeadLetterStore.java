@@ -76,7 +76,8 @@ final class DeadLetterStore implements QueueMemory.Reclaimable {
         insert(message);
     }
 
-    private void insert(long message) {
+    /** Adds a DEAD block that has its number. */
+    void insert(long message) {
         if (memory.journal.isOpen()) {
             memory.journal.add(() -> remove(message));
         }

@@ -96,6 +96,11 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         setFlag(messageId, DEQUEUED);
     }
 
+    /** Records that a message is in the queue again, so that a remembered deduplication id applies as before. */
+    void onMessageImported(long messageId) {
+        setFlag(messageId, 0);
+    }
+
     /** Invalidates the deduplication id of a removed message, so that it can be reused. */
     void invalidate(long messageId) {
         setFlag(messageId, INVALIDATED);

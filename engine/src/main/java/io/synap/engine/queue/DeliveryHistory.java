@@ -139,11 +139,14 @@ final class DeliveryHistory {
 
     static void recordDeadLettering(long history, int reason, long now) {
         int deadLetterCount = deadLetterCount(history) + 1;
+        long firstMillis = deadLetterCount == 1 ? now : firstDeadLetteredMillis(history);
+        setDeadLettering(history, reason, deadLetterCount, firstMillis, now);
+    }
+
+    static void setDeadLettering(long history, int reason, int count, long firstMillis, long lastMillis) {
         RawMemory.putByte(history, (byte) reason);
-        RawMemory.putInt(history + DEAD_LETTER_COUNT_OFFSET, deadLetterCount);
-        if (deadLetterCount == 1) {
-            RawMemory.putLong(history + FIRST_DEAD_LETTERED_OFFSET, now);
-        }
-        RawMemory.putLong(history + LAST_DEAD_LETTERED_OFFSET, now);
+        RawMemory.putInt(history + DEAD_LETTER_COUNT_OFFSET, count);
+        RawMemory.putLong(history + FIRST_DEAD_LETTERED_OFFSET, firstMillis);
+        RawMemory.putLong(history + LAST_DEAD_LETTERED_OFFSET, lastMillis);
     }
 }

@@ -106,6 +106,12 @@ final class IncomingQueueMessage {
         return has(QueueOperationCodec.HAS_TTL) ? ttlMillis : queue.setting(QueueSetting.MESSAGE_TTL_MILLIS);
     }
 
+    /** Replaces both the message's TTL and the queue's default; 0 means no expiry. */
+    void overrideTtl(long millis) {
+        flags |= QueueOperationCodec.HAS_TTL;
+        ttlMillis = millis;
+    }
+
     boolean isLarge() {
         return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
     }

@@ -8,6 +8,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.oplog.EpochSequenceNumbers;
+import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.oplog.QueueOperation.PurgeScope;
 import io.synap.protocol.oplog.QueueSetting;
 import java.util.Arrays;
@@ -60,6 +61,12 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The skips after crashes end here, far below the ids of a recovered shard. */
     private static final long SKIPPED_ID_MAX = (1L << 47) - 1;
 
+    /**
+     * Publishing stops when fewer ids remain. This exceeds what one operation can need; at a million messages per
+     * second, the ids last for years.
+     */
+    private static final long REMAINING_IDS_MIN = 1L << 32;
+
     /** The counters up to ACKED, which every queue uses. */
     private static final int COMMON_COUNTERS = QueueCounter.ACKED.index() + 1;
 
@@ -98,6 +105,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     QueueRedriveRegistry redrives;
 
+    QueueImportProgress importProgress = QueueImportProgress.NONE;
+
     /** Null unless the queue has a rate limit. */
     @Nullable
     DeliveryRateWindow rateWindow;
@@ -132,6 +141,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         private final long savedNextDedupNumber = nextDedupNumber;
         private final long savedDeliveryCounter = deliveryCounter;
         private final long savedTailRequeueCount = tailRequeueCount;
+        private final QueueImportProgress savedImportProgress = importProgress;
         private final QueueRedriveRegistry savedRedrives = redrives == shared.noRedrives ? redrives : redrives.copy();
         private final @Nullable DeliveryRateWindow savedRateWindow = rateWindow == null ? null : rateWindow.copy();
 
@@ -149,6 +159,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             nextDedupNumber = savedNextDedupNumber;
             deliveryCounter = savedDeliveryCounter;
             tailRequeueCount = savedTailRequeueCount;
+            importProgress = savedImportProgress;
             redrives = savedRedrives;
             rateWindow = savedRateWindow;
         }
@@ -267,7 +278,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             deliveryCounter = epoch << ID_EPOCH_SHIFT | (deliveryCounter & (1L << ID_EPOCH_SHIFT) - 1);
             return;
         }
-        if (nextId + EpochSequenceNumbers.SKIPPED <= SKIPPED_ID_MAX) {
+        // An import can bring the ids of a recovered shard.
+        if (nextId + EpochSequenceNumbers.SKIPPED <= SKIPPED_ID_MAX || Incarnations.isRecovered(nextId)) {
             nextId += EpochSequenceNumbers.SKIPPED;
         }
         deliveryCounter += 1L << ID_EPOCH_SHIFT;
@@ -280,6 +292,10 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     int idEpoch() {
         long skips = deliveryCounter >>> ID_EPOCH_SHIFT;
         return skips == 0 ? 0 : (int) ((skips - 1) % ID_EPOCH_MAX) + 1;
+    }
+
+    boolean hasIdsLeft() {
+        return nextId <= QueueMessageBlock.ID_MAX - REMAINING_IDS_MIN;
     }
 
     public boolean isPaused() {
@@ -650,6 +666,9 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
         long purged = countBefore - backlog.size() - deadLetters.size();
         increment(QueueCounter.PURGED, purged);
+        if (purged > 0) {
+            importProgress = importProgress.afterPurge(scope);
+        }
         if (clearsDedupIds && purged > 0) {
             ownDedup().onPurged(nextId);
         }

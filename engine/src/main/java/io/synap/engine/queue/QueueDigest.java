@@ -24,6 +24,9 @@ final class QueueDigest {
         for (long counter : queue.copyOfCounters()) {
             digest = KeyHash.mix(digest, counter);
         }
+        for (long word : queue.importProgress.stored()) {
+            digest = KeyHash.mix(digest, word);
+        }
         digest = queue.redrives.digest(digest);
         if (queue.rateWindow != null) {
             digest = queue.rateWindow.digest(digest);

@@ -17,7 +17,8 @@ import io.synap.protocol.oplog.OperationType;
  * i64 the id below which messages were purged, i64 number of messages requeued at the tail; both are missing in
  *     images of earlier versions
  * only with a rate limit: the format of {@link DeliveryRateWindow}
- * only if the queue has had an outcome: i64 next outcome number
+ * only if the queue has had an outcome or an import: i64 next outcome number
+ * only if it has had an import: the format of {@link QueueImportProgress}
  * </pre>
  */
 final class QueueImageCodec {
@@ -56,8 +57,9 @@ final class QueueImageCodec {
         if (queue.rateWindow != null) {
             queue.rateWindow.write(body);
         }
-        if (queue.outcomes.nextNumber > 1) {
-            body.putLong(queue.outcomes.nextNumber);
+        long[] importProgress = queue.importProgress.stored();
+        if (queue.outcomes.nextNumber > 1 || importProgress.length > 0) {
+            body.putLong(queue.outcomes.nextNumber).putLongs(importProgress);
         }
         target.end(body);
     }
@@ -95,6 +97,9 @@ final class QueueImageCodec {
         }
         if (body.hasMore()) {
             queue.ownOutcomes().nextNumber = body.getLong();
+        }
+        if (body.hasMore()) {
+            queue.importProgress = QueueImportProgress.restore(body);
         }
     }
 

@@ -381,10 +381,10 @@ public final class QueueMessageBlock {
         return QueueMessageExtensionSection.hasKey(ended) && !isOutdated(ended);
     }
 
-    /** Sets both counts of deliveries. */
-    static void setDeliveries(long message, int deliveries) {
+    /** Sets {@link #deliveriesTotal} and {@link #deliveryCount}. */
+    static void setDeliveries(long message, int deliveries, int count) {
         RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, Math.clamp(deliveries, 0, DELIVERIES_MASK));
-        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.clamp(deliveries, 0, 0xffff));
+        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.clamp(count, 0, 0xffff));
     }
 
     /** Returns the word at offset 28, whose meaning depends on the state; see the class comment. */

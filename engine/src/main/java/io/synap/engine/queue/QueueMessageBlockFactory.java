@@ -190,7 +190,7 @@ final class QueueMessageBlockFactory {
                 /* maxDeliveries= */ 0,
                 /* payloadLength= */ 0,
                 QueueMessageBlock.priorityAndFlags((int) queue.setting(QueueSetting.DEFAULT_PRIORITY), flags));
-        QueueMessageBlock.setDeliveries(outcome, deliveries);
+        QueueMessageBlock.setDeliveries(outcome, deliveries, deliveries);
         long section = putHeaders(outcome + QueueMessageBlock.HEADER_BYTES, headers, headersLength);
         long history = fields.write(section, QueueMessageBlock.deliveryNumber(outcome));
         if (errorLength > 0) {

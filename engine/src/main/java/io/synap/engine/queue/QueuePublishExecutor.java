@@ -20,12 +20,6 @@ final class QueuePublishExecutor {
     /** The maximum messages dropped per operation, so that a lowered limit is reached gradually. */
     private static final int DROPPED_MAX = 20_000;
 
-    /**
-     * Publishing stops when fewer ids remain. This exceeds what one operation can need; at a million messages per
-     * second, the ids last for years.
-     */
-    private static final long REMAINING_IDS_MIN = 1L << 32;
-
     /** The maximum size of a message's items in the indexes. */
     private static final int INDEXES_BYTES_MAX = 4 * QueueMemory.INDEX_ITEM_BYTES;
 
@@ -36,7 +30,7 @@ final class QueuePublishExecutor {
 
     /** Publishes all messages of a PUBLISH, or none. */
     void publish(Queue queue, long operation, long now, OperationOutcome outcome) {
-        if (queue.nextId > QueueMessageBlock.ID_MAX - REMAINING_IDS_MIN) {
+        if (!queue.hasIdsLeft()) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * The state machine for the queues of a shard. Confined to the shard's lock, except {@link #usedBytes} and
  * {@link #count}.
  *
- * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive, ack or
- * adopt executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
+ * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive, ack,
+ * adopt or import executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
  * Lease expiry, delays, TTLs, redrives and the reopening of rate windows run in {@link #fireDueTimers}. All changes depend only on the operations and their
  * time, so replay gives the same state.
  *
@@ -68,6 +68,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private final QueueReceiveExecutor receiver = new QueueReceiveExecutor();
     private final QueueAckExecutor ackExecutor = new QueueAckExecutor();
     private final QueueAdoptExecutor adoptExecutor = new QueueAdoptExecutor();
+    private final QueueImportExecutor importExecutor = new QueueImportExecutor();
     private volatile int count;
 
     public ShardQueueStore(ShardResources resources) {
@@ -174,7 +175,13 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_PURGE -> purge(queue, operation, now, outcome);
             case OperationType.QUEUE_BEGIN_REDRIVE -> beginRedrive(queue, operation, now, outcome);
             case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
-            case OperationType.QUEUE_ADOPT -> adoptExecutor.adopt(queue, operation, outcome);
+            case OperationType.QUEUE_ADOPT -> {
+                if (isExtended) {
+                    importExecutor.execute(queue, operation, now, outcome);
+                } else {
+                    adoptExecutor.adopt(queue, operation, outcome);
+                }
+            }
             case OperationType.QUEUE_STORE_OUTCOME -> adoptExecutor.storeOutcome(queue, operation, now, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         }
@@ -206,6 +213,8 @@ public final class ShardQueueStore implements DataTypeStore {
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_PUBLISH -> queue == null ? 0 : publisher.growth(queue, operation, now);
             case OperationType.QUEUE_CONFIGURE -> queue == null ? DataTypeStore.super.growth(operation, now) : 0;
+            case OperationType.QUEUE_ADOPT ->
+                DataTypeStore.super.growth(operation, now) + QueueImportExecutor.indexBytesMax(operation);
             default -> DataTypeStore.super.growth(operation, now);
         };
     }

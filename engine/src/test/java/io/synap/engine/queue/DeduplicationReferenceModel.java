@@ -29,6 +29,10 @@ final class DeduplicationReferenceModel {
         forgotten.addAll(messages);
     }
 
+    void onImported(long message) {
+        forgotten.remove(message);
+    }
+
     /** The newest message with a deduplication id, if it still holds that id; otherwise 0. */
     long find(Bytes id, long now) {
         return remembered.reversed().stream()

@@ -37,13 +37,14 @@ final class QueueReferenceModel {
     final Map<QueueSetting, Long> settings = new EnumMap<>(QueueSetting.class);
     final OutcomeReferenceModel outcomes = new OutcomeReferenceModel(this::setting);
     private final FairnessReferenceModel fairness = new FairnessReferenceModel();
-    private final DeduplicationReferenceModel dedup = new DeduplicationReferenceModel();
+    final DeduplicationReferenceModel dedup = new DeduplicationReferenceModel();
 
     private final RateReferenceModel rate = new RateReferenceModel();
-    private long nextId = 1;
-    private long nextLetter;
+    private final ImportReferenceModel imports = new ImportReferenceModel(this);
+    long nextId = 1;
+    long nextLetter;
     private long deliveryCounter;
-    private long putBehind;
+    long putBehind;
 
     boolean exists;
     long time;
@@ -104,6 +105,7 @@ final class QueueReferenceModel {
                 extend.receipts().forEach(each -> withLease(each, item -> item.leaseEnd = now + extend.leaseMillis()));
             case QueueOperation.Annotate annotate -> annotate(annotate);
             case QueueOperation.Adopt adopt -> adopt(adopt);
+            case QueueOperation.Import batch -> imports.apply(batch, now);
             case QueueOperation.StoreOutcome store -> storeOutcome(store, now);
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> redrive(id, now));
             case QueueOperation.Promote promote -> promote.ids().forEach(id -> promote(id, now));
@@ -120,7 +122,7 @@ final class QueueReferenceModel {
         }
     }
 
-    private long setting(QueueSetting setting) {
+    long setting(QueueSetting setting) {
         return settings.getOrDefault(setting, setting.defaultValue());
     }
 
@@ -139,6 +141,7 @@ final class QueueReferenceModel {
             fairness.update(live.values());
             settings.clear();
             dedup.clear();
+            imports.restart(0);
             rate.configure(0, 1);
             nextLetter = 1;
             deliveryCounter = 0;
@@ -243,7 +246,7 @@ final class QueueReferenceModel {
                 : ErrorCode.QUEUE_FULL;
     }
 
-    private boolean isWithin(long depth, long bytes) {
+    boolean isWithin(long depth, long bytes) {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
         return (depthMax == 0 || depth <= depthMax) && (bytesMax == 0 || bytes <= bytesMax);
@@ -671,6 +674,7 @@ final class QueueReferenceModel {
         number = there.size();
         applied = number > 0;
         if (applied) {
+            imports.onPurged(scope);
             events.add("emptied");
         }
     }
@@ -754,7 +758,7 @@ final class QueueReferenceModel {
         return done;
     }
 
-    private void enter(ReferenceModelMessage item, long notBefore, long now) {
+    void enter(ReferenceModelMessage item, long notBefore, long now) {
         live.put(item.id, item);
         item.notBefore = notBefore;
         item.readySince = now;

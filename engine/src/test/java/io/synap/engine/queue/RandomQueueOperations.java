@@ -1,6 +1,10 @@
 package io.synap.engine.queue;
 
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ImportedQueueMessage;
+import io.synap.protocol.oplog.ImportedQueueMessage.Event;
+import io.synap.protocol.oplog.ImportedQueueMessage.History;
+import io.synap.protocol.oplog.ImportedQueueMessage.State;
 import io.synap.protocol.oplog.Operation;
 import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperation;
@@ -31,6 +35,7 @@ final class RandomQueueOperations {
     private final SplittableRandom random;
     private final boolean withRedrives;
     private final List<Receipt> known = new ArrayList<>();
+    private final List<ImportedQueueMessage> imported = new ArrayList<>();
     private long published;
     private long highestId;
     private boolean hasLargeBatches;
@@ -70,7 +75,65 @@ final class RandomQueueOperations {
             messageKeyPercent = 45 * random.nextInt(3);
             fairnessKeyPercent = 50 * random.nextInt(3);
         }
+        if (random.nextInt(40) == 0) {
+            return importBatch();
+        }
         return random.nextInt(800) < messageKeyPercent ? keyOperation() : generalOperation();
+    }
+
+    /** Imports ids that are free, taken or ahead. Now and then it repeats the last messages, also as another source. */
+    QueueOperation.Import importBatch() {
+        if (imported.isEmpty() || random.nextInt(3) != 0) {
+            imported.clear();
+            long id = recentId();
+            for (int i = random.nextInt(1, 6); i > 0; i--) {
+                id += random.nextInt(1, 4);
+                imported.add(importedMessage(id));
+            }
+        }
+        return new QueueOperation.Import(
+                QueueEngineFixture.name(),
+                random.nextInt(3),
+                imported.getLast().state().id(),
+                List.copyOf(imported));
+    }
+
+    private ImportedQueueMessage importedMessage(long id) {
+        Message base = message();
+        QueueMessageExtension keys = base.extension();
+        boolean hasKey = keys.key().length() > 0;
+        boolean isDead = random.nextInt(3) == 0;
+        int deliveries = random.nextInt(4);
+        List<Event> events = new ArrayList<>();
+        for (long left = isDead ? random.nextInt(1, 9) : upTo(2, 9); left > 0; left--) {
+            events.add(new Event(random.nextInt(1, 8), now - 100 - left, deliveries));
+        }
+        State state = new State(
+                id,
+                isDead ? random.nextInt(1, 40) : 0,
+                events.isEmpty() || random.nextBoolean() ? 0 : id + random.nextInt(9),
+                now - 500,
+                random.nextInt(4) == 0 ? now + random.nextInt(-100, 300) : 0,
+                random.nextInt(4) == 0 ? now + random.nextInt(-100, 600) : 0,
+                hasKey ? random.nextInt(2) * (now - 400) : 0,
+                deliveries,
+                random.nextInt(deliveries + 1),
+                isDead && hasKey && random.nextBoolean(),
+                isDead
+                        ? new History(random.nextInt(1, 5), 2, now - 300, now - 100, events)
+                        : new History(0, 0, 0, 0, events));
+        Message message = new Message(
+                base.payload(),
+                random.nextInt(10),
+                0,
+                0,
+                base.maxDeliveries(),
+                Bytes.EMPTY,
+                base.orderingKey(),
+                base.headers(),
+                new QueueMessageExtension(keys.key(), keys.fairnessKey(), keys.trusted(), keys.origin(), false, 0));
+        return new ImportedQueueMessage(
+                state, hasKey ? text("a", 40) : Bytes.EMPTY, events.isEmpty() ? Bytes.EMPTY : error(), message);
     }
 
     /** An operation that concerns message keys. */

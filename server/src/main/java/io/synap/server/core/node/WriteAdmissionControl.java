@@ -625,8 +625,7 @@ final class WriteAdmissionControl {
                     OperationType.QUEUE_BEGIN_REDRIVE,
                     OperationType.QUEUE_END_REDRIVE,
                     OperationType.QUEUE_REMOVE,
-                    // The migration of jobs deletes more than these two store.
-                    OperationType.QUEUE_ADOPT,
+                    // The migration of jobs deletes more than this and its adoptions store.
                     OperationType.QUEUE_STORE_OUTCOME,
                     OperationType.TOPIC_DELETE,
                     OperationType.TOPIC_GROUP_DELETE,
@@ -662,6 +661,11 @@ final class WriteAdmissionControl {
                 EncodedOperation.valueLength(operation)
                         + (long) QueueOperationCodec.messageCount(operation)
                                 * (isExtended(operation) ? KEYED_MESSAGE_OVERHEAD_BYTES : MESSAGE_OVERHEAD_BYTES);
+            case OperationType.QUEUE_ADOPT ->
+                QueueOperationCodec.isImport(operation)
+                        ? baseBytes(operation)
+                                + (long) QueueOperationCodec.importedCount(operation) * KEYED_MESSAGE_OVERHEAD_BYTES
+                        : 0;
             case OperationType.QUEUE_EXTEND ->
                 isExtended(operation) && EncodedOperation.valueLength(operation) > SMALL_REPORT_BYTES_MAX
                         ? baseBytes(operation)

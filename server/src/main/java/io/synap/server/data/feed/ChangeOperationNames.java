@@ -14,6 +14,7 @@ final class ChangeOperationNames {
     static final String PERSISTED = "persist";
     static final String PROMOTED = "promoted";
     static final String ANNOTATED = "annotated";
+    static final String IMPORTED = "imported";
     static final String RENAMED = "renamed";
 
     private static final @Nullable String[] NAMES = names();

@@ -208,6 +208,8 @@ final class OperationChangeDecoder implements ChangeHeader {
                 QueueOperationCodec.promotes(operation) ? ChangeOperationNames.PROMOTED : ChangeOperationNames.of(type);
             case OperationType.QUEUE_EXTEND ->
                 isExtended() ? ChangeOperationNames.ANNOTATED : ChangeOperationNames.of(type);
+            case OperationType.QUEUE_ADOPT ->
+                QueueOperationCodec.isImport(operation) ? ChangeOperationNames.IMPORTED : ChangeOperationNames.of(type);
             case OperationType.ROOM_EXPIRE ->
                 event == KeyspaceEventType.PERSIST ? ChangeOperationNames.PERSISTED : ChangeOperationNames.of(type);
             case OperationType.ROOM_DELETE, OperationType.ROOM_LEFT ->

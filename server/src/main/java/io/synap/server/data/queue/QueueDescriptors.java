@@ -377,5 +377,19 @@ public final class QueueDescriptors {
                     .requestBody(FieldSchema.NONE)
                     .returns(SUCCESS));
 
+    static final CommandSpec IMPORT = ON_QUEUE.write(
+                    "queue.import", "Adds a batch of messages or dead letters that synap import folder has read.")
+            .needs(Permission.ADMIN)
+            .takes(optional(
+                    QueueFields.PAYLOAD.about("The batch, in the binary format of the log."),
+                    QueueFields.PAYLOAD_BASE64))
+            .returns(
+                    QueueFields.IMPORTED,
+                    QueueFields.RENUMBERED,
+                    QueueFields.PRESENT,
+                    QueueFields.KNOWN_KEYS,
+                    QueueFields.WITHOUT_CAPACITY)
+            .withRetrySafety(RetrySafety.FREELY);
+
     private QueueDescriptors() {}
 }

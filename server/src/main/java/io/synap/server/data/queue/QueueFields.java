@@ -80,6 +80,12 @@ final class QueueFields {
     static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
     static final Field ID = string(
             "id", "The id of the message. Prefer the receipt for an ack or nack, because it identifies one delivery.");
+    static final Field IMPORTED = integer("imported", "The number of messages and dead letters that were added.");
+    static final Field RENUMBERED = integer("renumbered", "The number of those that got a new id.");
+    static final Field PRESENT = integer("present", "The number that the queue has, or has imported before.");
+    static final Field KNOWN_KEYS = integer("known_keys", "The number whose message key the queue knows.");
+    static final Field WITHOUT_CAPACITY =
+            integer("without_capacity", "The number at the end of the batch for which the queue has no capacity.");
     static final Field DELAY_SECS =
             integer("delay_secs", "The delay in seconds, instead of delay_ms.").superseded();
     static final Field REQUEUE = flag("requeue", "If false, the message is dead-lettered instead of requeued.");

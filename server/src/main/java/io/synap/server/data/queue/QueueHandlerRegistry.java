@@ -46,6 +46,7 @@ public final class QueueHandlerRegistry {
         receiveHandlers.register(registry);
         ackHandlers.register(registry);
         deadLetterHandlers.register(registry);
+        new QueueImportHandler(adapter).register(registry);
         source = new QueueSubscriptionSource(adapter, json, ackHandlers, registry);
         source.register(registry);
     }

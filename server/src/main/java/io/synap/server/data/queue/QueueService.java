@@ -195,21 +195,21 @@ public final class QueueService {
 
     /** Adds a message without options. */
     public void add(NativeRange payload) {
-        countAndCheckPayload(payload);
+        countAndCheckPayload(payload.length());
         // DROPS_BY_ID makes a full drop-oldest queue drop messages in ID order, whatever their state. Only logs of
         // older versions lack the flag.
         writer.putByte(QueueOperationCodec.DROPS_BY_ID).putBytes(payload.address(), payload.length());
     }
 
     public void add(NativeRange payload, QueueMessageOptions options) {
-        countAndCheckPayload(payload);
+        countAndCheckPayload(payload.length());
         options.writeTo(writer);
         writer.putBytes(payload.address(), payload.length());
     }
 
-    private void countAndCheckPayload(NativeRange payload) {
+    private void countAndCheckPayload(int payloadLength) {
         countMessageAndCheckLimit();
-        if (payload.length() > limits.messageBytesMax()) {
+        if (payloadLength > limits.messageBytesMax()) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
     }
@@ -410,6 +410,16 @@ public final class QueueService {
      */
     public OperationOutcome execute(QueueOperation operation) {
         return trackedWriter.write(QueueOperationCodec.write(operation, writer));
+    }
+
+    /**
+     * Adds the messages of another state of the queue, whose times are those of the wall clock. The outcome's number is
+     * the count of added messages. Rejections: QUEUE_NOT_FOUND, LIMIT_REACHED if the queue has no message ID left.
+     */
+    OperationOutcome importBatch(QueueOperation.Import batch) {
+        messageCount = 0;
+        batch.messages().forEach(each -> countAndCheckPayload(each.message().payload().length()));
+        return execute(batch.withTimes(access::ofWall));
     }
 
     /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #executeBatch} follow. */

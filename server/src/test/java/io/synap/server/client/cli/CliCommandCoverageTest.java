@@ -296,6 +296,7 @@ class CliCommandCoverageTest {
         queue.deadget                queue dead show
         queue.delete                 queue delete
         queue.extend                 queue extend
+        queue.import                 import folder
         queue.len                    queue length
         queue.list                   queue list
         queue.messages               queue messages

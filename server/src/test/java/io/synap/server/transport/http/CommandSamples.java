@@ -105,6 +105,8 @@ public final class CommandSamples {
         queue.publish {'queue':'q','payload':'later','delay_ms':600000}
         queue.messages {'queue':'q','state':'delayed'}
         queue.promote {'queue':'q','message_id':'4'}
+        queue.import {'queue':'q','payload_base64':'AQAAAAcAAAAAAAAACQAAAAAAAAAJAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\
+        aOXPiwEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAgQQBAAAAbQ=='}
         queue.pause {'queue':'q'}
         queue.resume {'queue':'q'}
         queue.stats {'queue':'q'}
