@@ -1,0 +1,103 @@
+package io.synap.server.data.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ImportedQueueMessage;
+import io.synap.protocol.oplog.ImportedQueueMessage.History;
+import io.synap.protocol.oplog.ImportedQueueMessage.State;
+import io.synap.protocol.oplog.QueueOperation;
+import io.synap.protocol.oplog.QueueOperation.Message;
+import io.synap.protocol.oplog.QueueOperationCodec;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The checks of {@code queue.import}. */
+@Timeout(120)
+final class QueueImportCommandTest {
+    private static byte[] batch(long id, int payloadBytes) {
+        State state = new State(id, 0, 0, 1_700_000_000_000L, 0, 0, 0, 0, 0, false, History.NONE);
+        Message message =
+                new Message(Bytes.of(new byte[payloadBytes]), 4, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
+        return QueueOperationCodec.importBody(new QueueOperation.Import(
+                Bytes.utf8("q"), 7, 1_000, List.of(new ImportedQueueMessage(state, Bytes.EMPTY, Bytes.EMPTY, message))));
+    }
+
+    private static Value send(SynapClient client, byte[] batch) {
+        return Caller.await(
+                client.command("queue.import", Arguments.none().text("queue", "q").bytes("payload", batch)));
+    }
+
+    @Test
+    void truncatedOrOversizedBatchChangesNothing() throws IOException {
+        try (TestServer server = TestServer.start("persistence.enabled=false", "limits.message_bytes_max=1kb");
+                SynapClient client = server.client()) {
+            server.redis("QCREATE", "q");
+            byte[] batch = batch(1, 10);
+            for (int length = 0; length < batch.length; length++) {
+                byte[] truncated = Arrays.copyOf(batch, length);
+                assertThatThrownBy(() -> send(client, truncated)).hasMessageContaining("the batch is malformed");
+            }
+            assertThatThrownBy(() -> send(client, batch(1, 1_025))).hasMessageContaining("MESSAGE_TOO_LARGE");
+
+            assertThat(send(client, batch).get("imported").integer()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void fullMemoryRefusesABatchAndTheRepeatContinues() throws IOException {
+        try (TestServer server = TestServer.start("persistence.enabled=false", "memory.max=16mb");
+                SynapClient client = server.client()) {
+            server.redis("QCREATE", "q");
+            long[] id = {1};
+            assertThatThrownBy(() -> {
+                        for (; id[0] < 100; id[0]++) {
+                            var _ = send(client, batch(id[0], 500_000));
+                        }
+                    })
+                    .hasMessageContaining("OUT_OF_MEMORY");
+
+            server.redis("CONFIG", "SET", "maxmemory", "64mb");
+
+            assertThat(send(client, batch(id[0], 500_000)).get("imported").integer())
+                    .isEqualTo(1);
+            assertThat(server.redis("QLEN", "q")).isEqualTo(id[0]);
+        }
+    }
+
+    @Test
+    void changeFeedNamesTheImport(@TempDir Path folder) throws InterruptedException {
+        try (TestServer server = TestServer.persistent(folder);
+                SynapClient client = server.client();
+                TestHttpClient http = new TestHttpClient();
+                JsonWebSocketClient feed = new JsonWebSocketClient(http, server.httpPort(), "/ws", null)) {
+            server.redis("QCREATE", "q");
+            assertThat(feed.ask("changes.subscribe", "{'match':['q']}").toString())
+                    .contains("\"success\":true");
+
+            var _ = send(client, batch(1, 10));
+            server.redis("QPURGE", "q");
+
+            List<JsonNode> changes = new ArrayList<>();
+            while (!changes.toString().contains("purged")) {
+                changes.add(feed.next());
+            }
+            assertThat(changes.toString()).contains("\"imported\"");
+        }
+    }
+}
