@@ -66,6 +66,10 @@ final class StartupRecovery {
     private final Clock clock;
     private final RandomGenerator random;
 
+    /** The shards to load; bit i is shard i. */
+    private long shards = -1L;
+
+    private boolean isReadOnly;
     private long replayedOperations;
 
     StartupRecovery(
@@ -90,19 +94,12 @@ final class StartupRecovery {
         long startMillis = clock.millis();
         DataDirectory.refuseUnfinished(directory, files);
         StorageManifest manifest = readOrCreateManifest();
-        Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
-        ShardSequenceVector snapshotSequences =
-                snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
-        if (snapshot.isPresent()) {
-            loadSnapshot(snapshot.get());
-        }
-        WalScanResult scan = replay(manifest, snapshotSequences);
-        verifyLog(scan, snapshotSequences, manifest);
+        WalScanResult scan = load(manifest);
 
         StorageManifest updatedManifest = branchHistoryIfNeeded(manifest, scan);
         truncateLogAndWriteManifest(scan, updatedManifest);
         RecoveryReport report = new RecoveryReport(
-                snapshot,
+                manifest.snapshots().stream().findFirst(),
                 replayedOperations,
                 bytesOf(scan),
                 scan.endState(),
@@ -113,6 +110,29 @@ final class StartupRecovery {
                 .filter(segment -> segment.number() <= scan.end().segment())
                 .toList();
         return new Outcome(report, updatedManifest, keptSegments, scan.end().segment() + 1);
+    }
+
+    /**
+     * Loads and verifies some shards of a directory that has a manifest, and changes no file. Returns the end of the log.
+     *
+     * @param selectedShards bit i is shard i
+     */
+    ShardSequenceVector loadReadOnly(long selectedShards) throws IOException {
+        shards = selectedShards;
+        isReadOnly = true;
+        return load(ManifestFile.read(files, directory)).sequences();
+    }
+
+    private WalScanResult load(StorageManifest manifest) throws IOException {
+        Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
+        ShardSequenceVector snapshotSequences =
+                snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
+        if (snapshot.isPresent()) {
+            loadSnapshot(snapshot.get());
+        }
+        WalScanResult scan = replay(manifest, snapshotSequences);
+        verifyLog(scan, snapshotSequences, manifest);
+        return scan;
     }
 
     /** The manifest, or a new one if the directory is empty. */
@@ -149,7 +169,7 @@ final class StartupRecovery {
                     throw new CorruptDataException(path, 0, "this is not the snapshot listed in the manifest");
                 }
                 reader.readHistoryFiles(historyFiles);
-                SnapshotLoader.load(reader, machine, loadThreads);
+                SnapshotLoader.load(reader, machine, shards, loadThreads);
             }
         } catch (CorruptDataException e) {
             throw damaged(e.describe(), "The snapshot before it and the log are kept for this case.");
@@ -200,7 +220,7 @@ final class StartupRecovery {
      */
     private void replayOperation(int shard, long sequence, long time, long operation) {
         long current = machine.sequence(shard);
-        if (sequence <= current) {
+        if (sequence <= current || (shards & 1L << shard) == 0) {
             return;
         }
         if (sequence != EncodedOperation.sequenceAfter(current, operation)) {
@@ -209,7 +229,9 @@ final class StartupRecovery {
         try {
             // Backpressure: replay can produce history files (stream events tiered to disk) faster than they are
             // written.
-            historyFiles.awaitRecoveryCapacity();
+            if (!isReadOnly) {
+                historyFiles.awaitRecoveryCapacity();
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -254,6 +254,10 @@ final class LargeKeyImporter {
         }
     }
 
+    boolean keepsExistingKey() {
+        return keepsExistingKey;
+    }
+
     /** Whether the server has refused the room's {@code memory_bytes}. */
     boolean hasLostMemoryBytes() {
         return hasLostMemoryBytes;

@@ -76,7 +76,7 @@ public final class RedisImportCommand {
     private RedisImportCommand() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup group = new CliCommandGroup("import", "Copy the data of another system.");
+        CliCommandGroup group = new CliCommandGroup("import", "Copy the data of Redis, or of a restored folder.");
         group.command(
                         "redis",
                         "Copy all keys and functions of Redis or Valkey. Exit code 1 if something was skipped.",

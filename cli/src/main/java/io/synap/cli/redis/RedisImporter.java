@@ -47,6 +47,7 @@ final class RedisImporter {
     private long nextSaveNanos = System.nanoTime();
 
     private long importedAtLastCheckpoint;
+    private long unchangedCount;
     private boolean hasLostMemoryBytes;
 
     RedisImporter(
@@ -61,6 +62,11 @@ final class RedisImporter {
         this.output = output;
         this.afterKey = afterKey;
         importedAtLastCheckpoint = checkpoint.imported;
+    }
+
+    /** The number of imported keys that already existed with the same content. */
+    long unchangedCount() {
+        return unchangedCount;
     }
 
     void note(String text) {
@@ -176,6 +182,7 @@ final class RedisImporter {
             skipReason = skipReason.isEmpty() ? largeKey.complete() : skipReason;
             largeKey.discard();
             recordResult(key, skipReason);
+            unchangedCount += skipReason.isEmpty() && largeKey.keepsExistingKey() ? 1 : 0;
             if (skipReason.isEmpty() && largeKey.hasLostMemoryBytes()) {
                 noteLostMemoryBytes(key);
             }
@@ -234,7 +241,7 @@ final class RedisImporter {
     }
 
     /** Receives the replies of the batch. A key that exists with the same content counts as imported. */
-    private void flush() {
+    void flush() {
         List<PendingWrite> existing = new ArrayList<>();
         List<Runnable> settings = new ArrayList<>();
         for (PendingWrite sent : batch) {
@@ -265,8 +272,9 @@ final class RedisImporter {
         for (PendingWrite sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
-            recordResult(
-                    sent.key, RedisImportTarget.receiveAndCompare(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
+            boolean isUnchanged = RedisImportTarget.receiveAndCompare(sent.node, expected);
+            unchangedCount += isUnchanged ? 1 : 0;
+            recordResult(sent.key, isUnchanged ? "" : RedisImportTarget.EXISTS);
         }
     }
 

@@ -99,7 +99,7 @@ public final class ConsumerGroupCounters {
         return digest;
     }
 
-    private long[] fields() {
+    long[] fields() {
         return new long[] {delivered, redelivered, acked, nacked, rejected, expired, deadLettered, redriven, dropped};
     }
 }

@@ -122,7 +122,7 @@ final class ConsumerGroupImageCodec {
         return group.room.beginItem(target, type).putInt(group.number);
     }
 
-    private static void putConfig(ShardImageItemWriter body, Config config) {
+    static void putConfig(ShardImageItemWriter body, Config config) {
         body.putLong(config.leaseMillis())
                 .putInt(config.deliveriesMax())
                 .putLong(config.backoffMinMillis())

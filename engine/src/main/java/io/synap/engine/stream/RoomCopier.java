@@ -106,7 +106,7 @@ public final class RoomCopier {
     }
 
     /** Moves the buffered items into the body of the started operation, and returns the operation's address. */
-    private static long finishOperation(OperationWriter out, ShardImageBuffer items) {
+    static long finishOperation(OperationWriter out, ShardImageBuffer items) {
         try {
             items.drain((address, length) -> out.putRaw(address, (int) length));
         } catch (IOException e) {

@@ -364,14 +364,18 @@ final class RoomOperationExecutor {
                 | (idGenerator.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
         fieldCursor.of(fields, length);
         while (fieldCursor.next()) {
-            flags |= switch (fieldCursor.code()) {
-                case StreamEventFieldFormat.KEY -> StoredStreamEvent.KEYED;
-                case StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID ->
-                    StoredStreamEvent.CAUSAL;
-                default -> 0;
-            };
+            flags |= indexFlagOf(fieldCursor.code());
         }
         return flags;
+    }
+
+    /** The header flag of an event that has a field with this code; 0 if no index contains the field. */
+    static int indexFlagOf(int fieldCode) {
+        return switch (fieldCode) {
+            case StreamEventFieldFormat.KEY -> StoredStreamEvent.KEYED;
+            case StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID -> StoredStreamEvent.CAUSAL;
+            default -> 0;
+        };
     }
 
     /** Removes the earlier event with the same key, because the room is compacted. */

@@ -171,6 +171,15 @@ public final class StoredStreamEvent {
         RawMemory.putLong(body(event) - 8, appendPosition);
     }
 
+    /** Writes the part of the header that {@link #putHeader} leaves out, for an event in a chunk's image item. */
+    static void putImagePrefix(long event, int length, long offsetDelta, long millisDelta, int fieldCount) {
+        RawMemory.putShort(event, (short) 0);
+        RawMemory.putShort(event + LENGTH_OFFSET, (short) length);
+        RawMemory.putShort(event + OFFSET_DELTA_FIELD, (short) offsetDelta);
+        RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) Math.min(fieldCount, STORED_FIELD_COUNT_MAX + 1));
+        RawMemory.putInt(event + MILLIS_DELTA_OFFSET, (int) millisDelta);
+    }
+
     /** Writes the flags and the id's sequence number, and the optional header fields that the flags select. */
     static void putHeader(long event, int flags, long number, long time, long appendPosition) {
         RawMemory.putByte(event + FLAGS_OFFSET, (byte) flags);

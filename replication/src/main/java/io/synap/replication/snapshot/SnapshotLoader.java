@@ -4,6 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileIoBuffer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -18,13 +19,18 @@ public final class SnapshotLoader {
 
     /** Loads all shards; after an exception the state machine must not be used. */
     public static void load(SnapshotReader reader, StateMachine machine, int threads) throws IOException {
+        load(reader, machine, -1L, threads);
+    }
+
+    /** Loads some shards, which must be empty; bit i is shard i. */
+    public static void load(SnapshotReader reader, StateMachine machine, long shards, int threads) throws IOException {
         AtomicInteger nextShard = new AtomicInteger();
         try (ExecutorService executor = Executors.newFixedThreadPool(
                 threads, Thread.ofPlatform().name("synap-load-", 0).factory())) {
             List<Future<?>> loads = new ArrayList<>();
             for (int i = 0; i < threads; i++) {
                 loads.add(executor.submit(() -> {
-                    loadShards(reader, machine, nextShard);
+                    loadShards(reader, machine, shards, nextShard);
                     return null;
                 }));
             }
@@ -34,11 +40,13 @@ public final class SnapshotLoader {
         }
     }
 
-    private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger nextShard)
+    private static void loadShards(SnapshotReader reader, StateMachine machine, long shards, AtomicInteger nextShard)
             throws IOException {
         try (FileIoBuffer buffer = SnapshotReader.newBuffer()) {
             for (int i = nextShard.getAndIncrement(); i < HashSlots.SHARDS; i = nextShard.getAndIncrement()) {
-                loadShard(reader, machine, i, buffer);
+                if ((shards & 1L << i) != 0) {
+                    loadShard(reader, machine, i, buffer);
+                }
             }
         }
     }
@@ -59,6 +67,7 @@ public final class SnapshotLoader {
         } catch (ExecutionException e) {
             switch (e.getCause()) {
                 case IOException cause -> throw cause;
+                case UncheckedIOException cause -> throw cause.getCause();
                 case Error cause -> throw cause;
                 case null, default ->
                     throw new IOException("the snapshot could not be loaded: " + e.getCause(), e.getCause());

@@ -3,6 +3,7 @@ package io.synap.server.cli;
 import io.synap.cli.CliCommandRegistry;
 import io.synap.cli.command.CliContext;
 import io.synap.cli.command.HelpCommand;
+import io.synap.server.cli.folder.FolderImportCommand;
 import io.synap.server.lifecycle.ServerVersion;
 import java.util.List;
 import java.util.Objects;
@@ -55,6 +56,12 @@ public final class RootCliCommand {
                 commandLine,
                 "cluster",
                 () -> new CommandLine(ClusterPromoteCommand.command().toSpec(context, List.of()))
+                        .setOut(commandLine.getOut())
+                        .setErr(commandLine.getErr()));
+        CliCommandRegistry.addToGroup(
+                commandLine,
+                "import",
+                () -> new CommandLine(FolderImportCommand.command().toSpec(context, List.of()))
                         .setOut(commandLine.getOut())
                         .setErr(commandLine.getErr()));
         Optional<String> undecodable = ArgumentEncodingCheck.findUndecodable(arguments);

@@ -15,6 +15,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
@@ -28,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,25 +119,33 @@ public final class KeyDumpSerializer implements ResumableCommand {
     private boolean addChunk(ShardAccessor accessor, CollectionCursor cursor) {
         long end = writer.size() + CHUNK_BYTES;
         for (int i = 0; i < ResumableCommand.ITEMS_PER_STEP && writer.size() < end; i++) {
-            reserveHeap(cursor.memberLength());
-            byte[] member = RawMemory.toArray(cursor.member(), cursor.memberLength());
-            writer.add(
-                    switch (cursor.type()) {
-                        case LIST -> new RdbValueElement.Element(member);
-                        case SET -> new RdbValueElement.Member(member);
-                        case SORTED_SET -> new RdbValueElement.Scored(member, cursor.score());
-                        case HASH -> {
-                            reserveHeap((long) member.length + cursor.valueLength());
-                            byte[] value = RawMemory.toArray(cursor.value(), cursor.valueLength());
-                            yield new RdbValueElement.Field(member, value, accessor.toWall(cursor.deadline()));
-                        }
-                        case STRING -> throw new IllegalStateException("a string is no collection");
-                    });
+            reserveHeap((long) cursor.memberLength() + (cursor.type() == ValueType.HASH ? cursor.valueLength() : 0));
+            writer.add(currentElement(cursor, accessor::toWall));
             if (!cursor.next()) {
                 return false;
             }
         }
         return true;
+    }
+
+    /**
+     * Copies the item at a collection's cursor.
+     *
+     * @param toWall converts a field's deadline to epoch milliseconds
+     */
+    public static RdbValueElement currentElement(CollectionCursor cursor, LongUnaryOperator toWall) {
+        byte[] member = RawMemory.toArray(cursor.member(), cursor.memberLength());
+        return switch (cursor.type()) {
+            case LIST -> new RdbValueElement.Element(member);
+            case SET -> new RdbValueElement.Member(member);
+            case SORTED_SET -> new RdbValueElement.Scored(member, cursor.score());
+            case HASH ->
+                new RdbValueElement.Field(
+                        member,
+                        RawMemory.toArray(cursor.value(), cursor.valueLength()),
+                        toWall.applyAsLong(cursor.deadline()));
+            case STRING -> throw new IllegalStateException("a string is no collection");
+        };
     }
 
     private void addRoom(ShardAccessor accessor, StreamRoom room) {

@@ -1,4 +1,4 @@
-/** DUMP and RESTORE: converts keys of all types, and rooms, to the payloads of Redis and back. */
+/** DUMP and RESTORE, which convert keys and rooms to the payloads of Redis and back, and SLOAD for whole rooms. */
 @NullMarked
 package io.synap.server.data.dump;
 

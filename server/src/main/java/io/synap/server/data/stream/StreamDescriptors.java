@@ -344,6 +344,10 @@ public final class StreamDescriptors {
     public static final CommandSpec SCONFIGURE = ALL.configure(
                     "stream.sconfigure", "Creates a room, or changes its retention.")
             .redisOnly("SCONFIGURE", -4, KeySpec.ONE, DENYOOM);
+    public static final CommandSpec SLOAD = ALL.configure(
+                    "stream.sload", "Creates a room with its offsets and groups, in the steps of 'import folder'.")
+            .redisOnly("SLOAD", -4, KeySpec.ONE)
+            .with(CommandTrait.DANGEROUS);
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
             .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
     public static final CommandSpec LIST = ALL.watch("stream.list", "Lists the names of all rooms.")

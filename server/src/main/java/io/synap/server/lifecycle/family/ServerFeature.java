@@ -30,6 +30,7 @@ import io.synap.server.data.collection.sorted.GeoDescriptors;
 import io.synap.server.data.collection.sorted.RespSortedSetCommands;
 import io.synap.server.data.collection.sorted.SortedSetDescriptors;
 import io.synap.server.data.dump.RespDumpCommands;
+import io.synap.server.data.dump.RespRoomLoadCommand;
 import io.synap.server.data.feed.ChangeFeedDescriptors;
 import io.synap.server.data.feed.ChangeFeedHandlerRegistry;
 import io.synap.server.data.job.JobRunDescriptors;
@@ -103,6 +104,7 @@ public enum ServerFeature {
         void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
             RespKvFamily.register(loop, services.streams());
             new RespDumpCommands(loop, services.streams()).register(loop.commands());
+            new RespRoomLoadCommand(loop, services.streams()).register(loop.commands());
         }
     },
     /** Collections, scripts and transactions. */

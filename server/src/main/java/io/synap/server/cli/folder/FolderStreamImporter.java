@@ -1,0 +1,172 @@
+package io.synap.server.cli.folder;
+
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.Value;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.protocol.oplog.TopicOperation.Source;
+import io.synap.server.cli.folder.FolderRoomImporter.Result;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Copies rooms and topics, each with its exclusive groups. A room keeps its offsets, so committed offsets are copied as
+ * they are. Confined to one run.
+ */
+final class FolderStreamImporter {
+    private final FolderStreams streams;
+    private final FolderRoomImporter rooms;
+    private final CliInvocation invocation;
+    private final boolean replaces;
+    private final ImportSummary summary;
+
+    FolderStreamImporter(
+            FolderStreams streams,
+            FolderRoomImporter rooms,
+            CliInvocation invocation,
+            boolean replaces,
+            ImportSummary summary) {
+        this.streams = streams;
+        this.rooms = rooms;
+        this.invocation = invocation;
+        this.replaces = replaces;
+        this.summary = summary;
+    }
+
+    void copyRoom(StreamRoom room) {
+        Result result = rooms.copy(room);
+        count(result, "rooms");
+        copyGroupsOf(room, result);
+    }
+
+    void copyTopic(Bytes topic, int partitionCount) {
+        if (!attempt("topic " + topic, () -> createTopic(topic, partitionCount))) {
+            return;
+        }
+        List<Result> results = new ArrayList<>();
+        for (int partition = 0; partition < partitionCount; partition++) {
+            StreamRoom room = streams.partition(topic, partition);
+            if (room == null) {
+                summary.leaveOut("the folder lacks it", "partition " + partition + " of topic " + topic);
+                results.add(Result.LEFT_OUT);
+            } else {
+                results.add(rooms.copy(room));
+                count(results.getLast(), "partitions");
+                copyGroupsOf(room, results.getLast());
+            }
+        }
+        copyGroups(Source.TOPIC, topic, results);
+    }
+
+    private void count(Result result, String counter) {
+        if (result != Result.LEFT_OUT) {
+            summary.add(result == Result.COPIED ? counter : counter + "_unchanged", 1);
+        }
+    }
+
+    private boolean createTopic(Bytes topic, int partitionCount) {
+        CliRequestBuilder create = named("topic", topic).number("num_partitions", partitionCount);
+        if (createUnlessExists("topic.create", create, ErrorCode.TOPIC_EXISTS)) {
+            summary.add("topics", 1);
+            return true;
+        }
+        if (invocation.call("topic.stats", named("topic", topic)).get("num_partitions").integer() >= partitionCount) {
+            return true;
+        }
+        if (replaces) {
+            var _ = invocation.call("topic.alter", create);
+        } else {
+            summary.leaveOut("it exists with fewer partitions; --replace adds them", "topic " + topic);
+        }
+        return replaces;
+    }
+
+    private void copyGroupsOf(StreamRoom room, Result result) {
+        if (room.database() == 0) {
+            copyGroups(Source.ROOM, Bytes.of(room.name()), List.of(result));
+        }
+    }
+
+    /** Leaves the groups out with their source, because their offsets would then refer to other events. */
+    private void copyGroups(Source type, Bytes source, List<Result> partitions) {
+        if (partitions.stream().anyMatch(result -> result != Result.LEFT_OUT)) {
+            for (ExclusiveGroupState group : streams.groupsOf(type, source)) {
+                var _ = attempt("group " + group.name(), () -> copyGroup(group, partitions));
+            }
+        }
+    }
+
+    private boolean copyGroup(ExclusiveGroupState group, List<Result> partitions) {
+        String sourceField = group.source() == Source.TOPIC ? "topic" : "room";
+        CliRequestBuilder create = named("group_id", group.name())
+                .text(sourceField, text(group.sourceName()))
+                .text("strategy", group.strategy().name().toLowerCase(Locale.ROOT))
+                .number("session_timeout_ms", group.sessionTimeoutMillis());
+        boolean isCreated = createUnlessExists("group.create", create, ErrorCode.GROUP_EXISTS);
+        Value live = invocation.call("group.stats", named("group_id", group.name()));
+        if (!live.get(sourceField).textIfAny().orElse("").equals(text(group.sourceName()))) {
+            summary.leaveOut("a group with its name reads another topic or room", "group " + group.name());
+            return false;
+        }
+        summary.add(isCreated ? "groups" : "groups_unchanged", 1);
+        List<CliRequestBuilder> offsets = new ArrayList<>();
+        for (Value progress : live.get("partitions").elements()) {
+            int partition = (int) progress.get("partition_id").integer();
+            Result result = partition < Math.min(group.partitions(), partitions.size())
+                    ? partitions.get(partition)
+                    : Result.LEFT_OUT;
+            // An offset that the server's group has committed stays, unless its partition was just loaded.
+            boolean isNeeded = result == Result.COPIED
+                    || (result == Result.UNCHANGED && progress.get("offset").isNull());
+            if (isNeeded && group.committed().get(partition) != ExclusiveGroupState.NONE) {
+                offsets.add(new CliRequestBuilder()
+                        .number("partition_id", partition)
+                        .number("offset", group.committed().get(partition)));
+            }
+        }
+        if (!offsets.isEmpty()) {
+            var _ = invocation.call("group.reset", named("group_id", group.name()).objects("offsets", offsets));
+        }
+        return true;
+    }
+
+    private boolean createUnlessExists(String command, CliRequestBuilder request, ErrorCode exists) {
+        try {
+            var _ = invocation.call(command, request);
+            return true;
+        } catch (SynapClientException e) {
+            if (!e.is(exists)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Returns the result of the work, or false if the server has refused it. Other failures end the import. */
+    private boolean attempt(String item, BooleanSupplier work) {
+        try {
+            return work.getAsBoolean();
+        } catch (SynapClientException e) {
+            if (e.kind() != ErrorCode.Kind.REJECTED && e.kind() != ErrorCode.Kind.INVALID) {
+                throw e;
+            }
+            summary.leaveOut("the server refuses it: " + e.detail(), item);
+            return false;
+        }
+    }
+
+    private static CliRequestBuilder named(String field, Bytes name) {
+        return new CliRequestBuilder().text(field, text(name));
+    }
+
+    private static String text(Bytes name) {
+        return new String(name.toArray(), StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,122 @@
+package io.synap.server.data.dump;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.Shard;
+import io.synap.engine.stream.RoomPayloadWriter;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.oplog.Bytes;
+import io.synap.server.testkit.TestSeed;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** SLOAD refuses the steps that would leave a room inconsistent. */
+@Tag("ci")
+final class RoomLoadCommandTest extends FolderImportFixture {
+    private String events = "";
+    private String group = "";
+
+    @BeforeEach
+    void writePayloads() throws IOException {
+        startServer("data");
+        for (int i = 1; i <= 4; i++) {
+            data.run("XADD source " + i + "-1 key k" + i + " correlation_id c own " + i);
+        }
+        http("PUT /streams/source/groups/g {'from':'first','lease_ms':3600000}");
+        http("POST /streams/source/groups/g/receive {'consumer':'ann','limit':3}");
+        http("POST /streams/source/groups/g/reject {'receipts':['0'],'error':'bad'}");
+        http("POST /streams/source/groups/g/nack {'receipts':['1'],'delay_ms':3600000}");
+        Bytes name = Bytes.utf8("source");
+        Shard shard = server.engine().shard(HashSlots.shardOf(name.toArray()));
+        shard.lock();
+        try {
+            StreamRoom room =
+                    Objects.requireNonNull(shard.streams().roomIndex().of(0).find(name));
+            RoomPayloadWriter writer = new RoomPayloadWriter(time -> time);
+            var _ = room.read(0, 3, 4, Long.MAX_VALUE, writer::addEvent);
+            events = new String(writer.take(), StandardCharsets.ISO_8859_1);
+            Objects.requireNonNull(room.groups()).all().forEach(writer::addGroup);
+            group = new String(writer.take(), StandardCharsets.ISO_8859_1);
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    private String startLoad(String room) throws IOException {
+        String reply = ours.call("SLOAD", room, "START", "KEEP", "1", "0", "4", "4", "1", "4");
+        assertThat(reply).startsWith(":");
+        return reply.substring(1).strip();
+    }
+
+    @Test
+    void stepsOutOfOrderAndThoseOfAnotherLoadAreRefused() throws IOException {
+        String abandoned = startLoad("copy");
+        String epoch = startLoad("copy");
+
+        assertThat(ours.call("SLOAD", "copy", "EVENTS", abandoned, events)).contains("another client");
+        assertThat(ours.call("SLOAD", "copy", "EVENTS", epoch, events.substring(0, 9), events.substring(9)))
+                .startsWith("+OK");
+        assertThat(ours.call("SLOAD", "copy", "EVENTS", epoch, events)).contains("does not fit the room");
+        assertThat(ours.call("SLOAD", "copy", "GROUP", epoch, group)).startsWith("+OK");
+        assertThat(ours.call("SLOAD", "copy", "GROUP", epoch, group)).contains("does not fit the room");
+        assertThat(ours.call("EXISTS", "copy")).startsWith(":0");
+
+        data.run("XADD copy 9-9 f 1");
+        assertThat(ours.call("SLOAD", "copy", "FINISH", epoch, "KEEP", "0", "0", "0"))
+                .startsWith("-BUSYKEY");
+        data.run("SLOAD copy FINISH " + epoch + " REPLACE 0 0 0");
+        assertThat(ours.call("XRANGE", "copy", "-", "+")).isEqualTo(ours.call("XRANGE", "source", "-", "+"));
+        assertThat(ours.call("TTL", "copy")).startsWith(":-1");
+        assertThat(ours.call("SLOAD", "synap-audit", "START", "REPLACE", "1", "0", "0", "0", "0", "0"))
+                .contains("belongs to the server");
+    }
+
+    private static String damaged(String payload, SplittableRandom random) {
+        int position = random.nextInt(payload.length());
+        int value = random.nextBoolean() ? random.nextInt(6) : random.nextInt(256);
+        return payload.substring(0, position) + (random.nextInt(10) == 0 ? "" : (char) value + payload.substring(position + 1));
+    }
+
+    @Test
+    void damagedPayloadsAreRefusedOrGiveRoomsThatRecover() throws IOException {
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
+        int refused = 0;
+        for (int i = 0; i < 600; i++) {
+            String room = "copy" + i;
+            String epoch = startLoad(room);
+            String replies = ours.call("SLOAD", room, "EVENTS", epoch, i % 3 == 0 ? damaged(events, random) : events)
+                    + ours.call("SLOAD", room, "GROUP", epoch, i % 3 == 0 ? group : damaged(group, random));
+            assertThat(replies).matches("(\\+OK\r\n|-.*(malformed|at most).*\r\n){2}");
+            refused += replies.contains("-") ? 1 : 0;
+            data.run("SLOAD " + room + " FINISH " + epoch + " KEEP 0 0 0", "XADD " + room + " 5-1 f 1");
+            assertThat(ours.call("XREADGROUP", "GROUP", "g", "bob", "STREAMS", room, ">")
+                            + ours.call("XAUTOCLAIM", room, "g", "eve", "0", "0"))
+                    .doesNotContainIgnoringCase("internal");
+        }
+        assertThat(refused).isBetween(100, 500);
+
+        Map<String, String> before = eventsByRoom();
+        for (int restart = 0; restart < 2; restart++) {
+            server.close();
+            startServer("data");
+            assertThat(eventsByRoom()).isEqualTo(before);
+            assertThat(synap("snapshot")).endsWith("[0]");
+        }
+    }
+
+    private Map<String, String> eventsByRoom() throws IOException {
+        Map<String, String> rooms = new TreeMap<>();
+        for (String room : data.keys()) {
+            rooms.put(room, ours.call("XRANGE", room, "-", "+"));
+        }
+        return rooms;
+    }
+}
