@@ -107,6 +107,8 @@ public final class FolderImportCommand {
         unselected.noteTopics(streams.topics().keySet().stream()
                 .filter(topic -> !topics.selects(topic.toArray()))
                 .toList());
+        unselected.noteQueues(
+                new QueueImporter(folder, invocation.client(), replaces, summary).copyAll(queues::selects));
     }
 
     private void copyKeys(LoadedFolder folder, RespImportSession session) {

@@ -14,6 +14,7 @@ import io.synap.protocol.oplog.QueueOperationCodec;
 import io.synap.protocol.oplog.QueueSetting;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.data.queue.QueueSettingNames;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -43,17 +44,26 @@ final class QueueImporter {
         this.summary = summary;
     }
 
-    /** Copies the selected queues. Of the internal ones, only those of the users' job types can be selected. */
-    void copyAll(Predicate<byte[]> selects) {
+    /**
+     * Copies the selected queues, and returns the names of the others. Of the internal queues, only those of the users'
+     * job types count.
+     */
+    List<Bytes> copyAll(Predicate<byte[]> selects) {
+        List<Bytes> unselected = new ArrayList<>();
         folder.forEachShard(shard -> {
             for (Queue queue : shard.queues().queuesAfter(null)) {
                 byte[] name = queue.name();
-                if ((!InternalQueues.isInternal(name) || InternalQueues.userJobType(name) != null)
-                        && selects.test(name)) {
+                if (InternalQueues.isInternal(name) && InternalQueues.userJobType(name) == null) {
+                    continue;
+                }
+                if (selects.test(name)) {
                     copy(queue);
+                } else {
+                    unselected.add(Bytes.of(name));
                 }
             }
         });
+        return unselected;
     }
 
     private void copy(Queue queue) {

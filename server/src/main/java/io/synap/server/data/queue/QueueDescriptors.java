@@ -393,7 +393,8 @@ public final class QueueDescriptors {
                     QueueFields.PRESENT,
                     QueueFields.KNOWN_KEYS,
                     QueueFields.WITHOUT_CAPACITY)
-            .withRetrySafety(RetrySafety.FREELY);
+            .withRetrySafety(RetrySafety.FREELY)
+            .auditedAsAdministrative();
 
     private QueueDescriptors() {}
 }

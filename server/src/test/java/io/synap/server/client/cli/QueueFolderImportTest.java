@@ -44,7 +44,8 @@ final class QueueFolderImportTest {
 
     private String importQueue(TestServer server, String arguments) {
         try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
-            return shell.run("import folder '" + folder.resolve("before") + "' -o json --queue " + arguments, "");
+            String command = "import folder '%s' -o json --resp 127.0.0.1:%d --queue %s";
+            return shell.run(command.formatted(folder.resolve("before"), server.respPort(), arguments), "");
         }
     }
 

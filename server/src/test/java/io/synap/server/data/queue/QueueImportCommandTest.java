@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
@@ -12,6 +13,7 @@ import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.ImportedQueueMessage;
 import io.synap.protocol.oplog.ImportedQueueMessage.History;
 import io.synap.protocol.oplog.ImportedQueueMessage.State;
+import io.synap.protocol.oplog.QueueMessageExtension;
 import io.synap.protocol.oplog.QueueOperation;
 import io.synap.protocol.oplog.QueueOperation.Message;
 import io.synap.protocol.oplog.QueueOperationCodec;
@@ -19,6 +21,7 @@ import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,11 +34,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class QueueImportCommandTest {
     private static byte[] batch(long id, int payloadBytes) {
+        return batch(id, payloadBytes, QueueMessageExtension.NONE);
+    }
+
+    private static byte[] batch(long id, int payloadBytes, QueueMessageExtension extension) {
         State state = new State(id, 0, 0, 1_700_000_000_000L, 0, 0, 0, 0, 0, false, History.NONE);
-        Message message =
-                new Message(Bytes.of(new byte[payloadBytes]), 4, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
-        return QueueOperationCodec.importBody(new QueueOperation.Import(
-                Bytes.utf8("q"), 7, 1_000, List.of(new ImportedQueueMessage(state, Bytes.EMPTY, Bytes.EMPTY, message))));
+        Bytes payload = Bytes.of(new byte[payloadBytes]);
+        Message message = new Message(payload, 4, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of(), extension);
+        ImportedQueueMessage imported = new ImportedQueueMessage(state, Bytes.EMPTY, Bytes.EMPTY, message);
+        return QueueOperationCodec.importBody(new QueueOperation.Import(Bytes.utf8("q"), 7, 1_000, List.of(imported)));
     }
 
     private static Value send(SynapClient client, byte[] batch) {
@@ -78,6 +85,42 @@ final class QueueImportCommandTest {
                     .isEqualTo(1);
             assertThat(server.redis("QLEN", "q")).isEqualTo(id[0]);
         }
+    }
+
+    @Test
+    void onlyAnAdministratorImportsATrustedMessage(@TempDir Path folder) throws IOException, InterruptedException {
+        String key = "the-key-of-the-administrator";
+        QueueMessageExtension trusted =
+                new QueueMessageExtension(Bytes.utf8("k"), Bytes.EMPTY, true, Bytes.EMPTY, false, 0);
+        try (TestServer server = TestServer.start(
+                        "persistence.dir=" + folder.resolve("data"),
+                        "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), key),
+                        "auth.token_secret_file=" + Files.writeString(folder.resolve("secret"), "secret".repeat(8)));
+                TestHttpClient http = new TestHttpClient();
+                SynapClient administrator = connect(server, key);
+                SynapClient writer = connect(server, token(http, server, key, "write"));
+                SynapClient owner = connect(server, token(http, server, key, "admin"))) {
+            http.ask(server, key, "PUT /api/v1/queues/q {}");
+
+            assertThatThrownBy(() -> send(writer, batch(1, 1))).hasMessageContaining("NO_PERMISSION");
+            assertThat(send(owner, batch(1, 1)).get("imported").integer()).isEqualTo(1);
+            assertThatThrownBy(() -> send(owner, batch(2, 1, trusted))).hasMessageContaining("NO_PERMISSION");
+            assertThat(send(administrator, batch(2, 1, trusted)).get("imported").integer())
+                    .isEqualTo(1);
+        }
+    }
+
+    private static SynapClient connect(TestServer server, String key) {
+        return SynapClient.connect(
+                new ClientOptions().endpoint("127.0.0.1:" + server.httpPort()).key(key));
+    }
+
+    private static String token(TestHttpClient http, TestServer server, String key, String action)
+            throws IOException, InterruptedException {
+        String request = "{'username':'ann','permissions':[{'resource':'queue:q','actions':['" + action + "']}]}";
+        return http.ask(server, key, "POST /api/v1/auth/tokens " + request.replace('\'', '"'))
+                .get("token")
+                .asText();
     }
 
     @Test
