@@ -1,7 +1,6 @@
 package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,7 +9,6 @@ import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -95,7 +93,6 @@ final class QueueFolderImportTest {
                     .contains("\"messages\":3", "\"messages_present\":1", "\"dead_letters\":1", "\"left_out\":0");
 
             assertThat(storedMessages(server))
-                    .usingRecursiveFieldByFieldElementComparator()
                     .isEqualTo(before);
             assertThat(ask(server, "GET ~").at("/settings/max_depth").asInt()).isEqualTo(60);
             assertThat(receive(server)).containsExactly("first", "newer");
@@ -166,8 +163,7 @@ final class QueueFolderImportTest {
                     .contains(ids.getLast())
                     .doesNotContain(ids.getFirst());
 
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> !server.ask("DELETE /api/v1/jobs/mail").has("http_status"));
+            ask(server, "DELETE /api/v1/jobs/mail");
             assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]\n");
         }
     }
