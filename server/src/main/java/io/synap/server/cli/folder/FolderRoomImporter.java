@@ -12,6 +12,7 @@ import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.server.data.dump.RespRoomLoadCommand;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -59,6 +60,10 @@ final class FolderRoomImporter {
         } catch (SynapClientException e) {
             if (!RespImportSession.isRefusal(e)) {
                 throw e;
+            }
+            if (e.detail().endsWith(RespRoomLoadCommand.INTERNAL_ROOM)) {
+                // Only the server knows whether its audit log has another name.
+                return Result.LEFT_OUT;
             }
             return e.code().equals("BUSYKEY") ? compare(room) : leaveOut("the server refuses it: " + e.detail(), room);
         } catch (IOException e) {

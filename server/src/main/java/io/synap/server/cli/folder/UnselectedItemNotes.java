@@ -70,7 +70,10 @@ final class UnselectedItemNotes {
             CliRequestBuilder request = new CliRequestBuilder();
             cursor.ifPresent(value -> request.text("cursor", value));
             Value page = invocation.call(kind + ".list", request);
-            page.get(kind + "s").elements().forEach(name -> absent.remove(Bytes.utf8(name.text())));
+            for (Value name : page.get(kind + "s").elements()) {
+                // A name that is not UTF-8 is an object, and counts as absent.
+                name.textIfAny().map(Bytes::utf8).ifPresent(absent::remove);
+            }
             cursor = page.get("cursor").textIfAny();
         } while (cursor.isPresent() && !absent.isEmpty());
         return absent.stream().map(Bytes::toString).toList();

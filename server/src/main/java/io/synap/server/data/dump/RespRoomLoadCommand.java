@@ -55,6 +55,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespRoomLoadCommand {
 
+    /** The message that refuses an internal room. */
+    public static final String INTERNAL_ROOM = "this room belongs to the server";
+
     /** The TTL of a staging room, which removes it if its client never returns. */
     private static final long STAGING_TTL_MILLIS = TimeUnit.HOURS.toMillis(24);
 
@@ -128,7 +131,7 @@ public final class RespRoomLoadCommand {
         call.requirePermission(PermissionDomain.STREAM, Permission.WRITE, ROOM);
         StreamLimits.checkName(name.length);
         if (accessor.database() == 0 && internalRooms.isInternal(name)) {
-            throw new SynapException(ErrorCode.NO_PERMISSION, "this room belongs to the server");
+            throw new SynapException(ErrorCode.NO_PERMISSION, INTERNAL_ROOM);
         }
         target = Bytes.of(name);
         shard = HashSlots.shardOf(name);

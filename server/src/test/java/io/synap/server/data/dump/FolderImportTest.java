@@ -7,6 +7,7 @@ import io.synap.server.cli.CliRun;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,7 +115,7 @@ final class FolderImportTest extends FolderImportFixture {
 
     /** Fills a room with a dead letter whose event was trimmed, a gap, and deliveries in each state. */
     private void fillOrders() {
-        http("PUT /streams/orders {'retention':{'count':1000}}");
+        http("PUT /streams/orders {}");
         for (int i = 0; i < 10; i++) {
             String value = i == 5 ? "'" + "x".repeat(70_000) + "'" : i % 2 == 0 ? "'4" + i + "'" : "{'n':" + i + "}";
             http("POST /streams/orders/events {'event':'e','key':'k" + i + "','data':" + value
@@ -131,7 +132,7 @@ final class FolderImportTest extends FolderImportFixture {
         http("POST " + group + "/ack " + receipts.get(1) + "}");
         http("POST " + group + "/nack " + receipts.get(2) + ",'delay_ms':3600000,'error':'later'}");
         http("POST " + group + "/nack " + receipts.get(3) + "}");
-        http("POST /streams/orders/trim {'before_offset':2}");
+        http("PUT /streams/orders {'retention':{'count':8}}");
         http("DELETE /streams/orders/events/7");
         http("DELETE /streams/orders/events/9");
         http("POST /consumer-groups/readers {'room':'orders','strategy':'sticky'}");
@@ -199,18 +200,27 @@ final class FolderImportTest extends FolderImportFixture {
         for (int i = 1; i <= 2000; i++) {
             data.run("XADD cold " + i + "-1 f " + "%010d".formatted(i).repeat(i % 10 == 0 ? 5000 : 800));
         }
+        http("PUT /streams/cold/groups/g {'from':'first'}");
+        http("POST /streams/cold/groups/g/receive {'consumer':'ann','limit':1}");
+        http("POST /streams/cold/groups/g/reject {'receipts':['0']}");
+        data.run("XGROUP SETID cold g $", "SCONFIGURE cold MAXLEN 1990");
         String[] pages = {"/streams/cold", "/streams/cold/events?limit=30", "/streams/cold/events?from=1200&limit=30"};
         List<String> before = describe(pages);
         Path backup = backUp();
         data.run("FLUSHALL");
 
-        assertThat(importFolder(backup, "--keys *")).contains("events 2000").endsWith("left_out 0 [0]");
+        assertThat(importFolder(backup, "--keys *")).contains("events 1990").endsWith("left_out 0 [0]");
         assertThat(describe(pages)).isEqualTo(before);
         assertThat(http("GET /streams/cold").path("sealed_bytes").asLong()).isGreaterThan(8 << 20);
+        http("POST /streams/cold/groups/g/dead-letters/redrive {'offsets':[0]}");
+        assertThat(ours.call("XREADGROUP", "GROUP", "g", "bob", "STREAMS", "cold", ">"))
+                .contains("0000000001".repeat(800));
 
         data.run("FLUSHALL");
         try (Stream<Path> files = Files.list(backup.resolve("history"))) {
-            Files.delete(files.findFirst().orElseThrow());
+            for (Path file : files.toList()) {
+                Files.delete(file);
+            }
         }
         assertThat(importFolder(backup, "--keys *"))
                 .contains("room cold its sealed events cannot be read")
@@ -302,6 +312,36 @@ final class FolderImportTest extends FolderImportFixture {
         assertThat(CliRun.of(Map.of(), command).toString().replaceAll("\\s+", " "))
                 .startsWith("0 keys 1")
                 .contains("groups 2");
+    }
+
+    @Test
+    void renamedAuditRoomIsSkipped() throws IOException {
+        startServer("old");
+        data.run("XADD trail 1-1 f 1", "XADD orders 1-1 f 1");
+        Path backup = backUp();
+        startServer("data", "auth.audit_room=trail");
+
+        assertThat(importFolder(backup, "--keys * --replace")).contains("rooms 1").endsWith("left_out 0 [0]");
+    }
+
+    @Test
+    void narrowGrantCopiesItsNamesAndReportsTheOthers() throws Exception {
+        startServer("old");
+        data.run("SET mine:1 1", "SET other:1 1", "XADD mine:room 1-1 f 1", "XADD other:room 1-1 f 1");
+        Path backup = backUp();
+        Path adminKey = Files.writeString(folder.resolve("admin.key"), "the key of the administrator");
+        startServer("data", "auth.admin_key_file=" + adminKey);
+        String request = "POST /api/v1/auth/keys {'name':'mine','permissions':[{'resource':'kv:mine:*','actions':"
+                + "['read','write']},{'resource':'stream:mine:room','actions':['read','write','configure']}]}";
+        Path key = folder.resolve("narrow.key");
+        try (TestHttpClient http = new TestHttpClient()) {
+            JsonNode created = http.ask(server, Files.readString(adminKey), request.replace('\'', '"'));
+            Files.writeString(key, created.path("key").asText());
+        }
+
+        assertThat(importFolder(backup, "--all --key-file " + key))
+                .contains("keys 1", "rooms 1 left_out 2", "other:1 the server refuses", "other:room the server refuses")
+                .endsWith("[1]");
     }
 
     @Test
