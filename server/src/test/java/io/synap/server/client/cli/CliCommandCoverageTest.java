@@ -20,6 +20,7 @@ class CliCommandCoverageTest {
         apikey.create                key add
         apikey.list                  key list
         apikey.remove                key remove
+        audit.list                   audit
         auth.login                   command
         auth.logout                  command
         auth.me                      user me
@@ -296,6 +297,7 @@ class CliCommandCoverageTest {
         queue.deadget                queue dead show
         queue.delete                 queue delete
         queue.extend                 queue extend
+        queue.import                 import folder
         queue.len                    queue length
         queue.list                   queue list
         queue.messages               queue messages

@@ -105,6 +105,8 @@ public final class CommandSamples {
         queue.publish {'queue':'q','payload':'later','delay_ms':600000}
         queue.messages {'queue':'q','state':'delayed'}
         queue.promote {'queue':'q','message_id':'4'}
+        queue.import {'queue':'q','payload_base64':'AQAAAAcAAAAAAAAACQAAAAAAAAAJAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\
+        aOXPiwEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAgQQBAAAAbQ=='}
         queue.pause {'queue':'q'}
         queue.resume {'queue':'q'}
         queue.stats {'queue':'q'}
@@ -181,6 +183,7 @@ public final class CommandSamples {
         config.reload {}
         config.set {'name':'memory.policy','value':'noeviction'}
         slowlog.list {}
+        audit.list {'destructive':true,'limit':10}
         slowlog.reset {}
         performance.record_metric {'name':'job_seconds','type':'histogram','values':[0.5,2],'labels':{'kind':'mail'}}
         performance.record_metric {'name':'jobs','type':'counter'}
