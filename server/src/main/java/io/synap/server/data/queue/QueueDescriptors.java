@@ -381,9 +381,9 @@ public final class QueueDescriptors {
                     .requestBody(FieldSchema.NONE)
                     .returns(SUCCESS));
 
-    static final CommandSpec IMPORT = ON_QUEUE.write(
+    static final CommandSpec IMPORT = ON_QUEUE.admin(
                     "queue.import", "Adds a batch of messages or dead letters that synap import folder has read.")
-            .needs(Permission.ADMIN)
+            .flagged(RedisCommandFlag.WRITE)
             .takes(optional(
                     QueueFields.PAYLOAD.about("The batch, in the binary format of the log."),
                     QueueFields.PAYLOAD_BASE64))

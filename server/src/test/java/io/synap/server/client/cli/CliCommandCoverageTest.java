@@ -3,6 +3,7 @@ package io.synap.server.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.table.RespCommandMappings;
+import io.synap.server.cli.CliRun;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -398,7 +399,7 @@ class CliCommandCoverageTest {
             assertThat(names).hasSizeGreaterThan(100).containsExactlyInAnyOrderElementsOf(reached.keySet());
             CommandLine root = shell.commands();
             List<String> missing = reached.values().stream()
-                    .filter(path -> !exists(root, path))
+                    .filter(path -> !exists(root, path) && !isCommandOfServerModule(path))
                     .toList();
             assertThat(missing).isEmpty();
         }
@@ -413,6 +414,13 @@ class CliCommandCoverageTest {
         RespCommandMappings.ALL.forEach(mapping ->
                 reached.put(mapping.name(), mapping.name().replace('.', ' ').replace('_', '-')));
         return reached;
+    }
+
+    /** The server module adds some commands to the groups of the client only when the program runs. */
+    private static boolean isCommandOfServerModule(String path) {
+        return CliRun.of(Map.of(), List.of((path + " --help").split(" ", -1)))
+                .toString()
+                .matches("(?s)0 .*synap " + path + " .*");
     }
 
     private static boolean exists(CommandLine root, String path) {

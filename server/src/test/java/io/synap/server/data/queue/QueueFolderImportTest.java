@@ -1,9 +1,10 @@
-package io.synap.server.client.cli;
+package io.synap.server.data.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.cli.CliRun;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -41,10 +43,12 @@ final class QueueFolderImportTest {
     }
 
     private String importQueue(TestServer server, String arguments) {
-        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
-            String command = "import folder '%s' -o json --resp 127.0.0.1:%d --queue %s";
-            return shell.run(command.formatted(folder.resolve("before"), server.respPort(), arguments), "");
-        }
+        List<String> words = new ArrayList<>(List.of("import", "folder", folder.resolve("before").toString()));
+        String options = "-o json --server 127.0.0.1:%d --resp 127.0.0.1:%d --queue %s";
+        words.addAll(List.of(options.formatted(server.httpPort(), server.respPort(), arguments)
+                .split(" ", -1)));
+        CliRun run = CliRun.of(Map.of(), words);
+        return run.printed() + "[" + run.exitCode() + "]";
     }
 
     private static JsonNode ask(TestServer server, String request) {
@@ -134,7 +138,7 @@ final class QueueFolderImportTest {
 
             assertThat(importQueue(server, "q"))
                     .contains("\"messages\":1", "\"dead_letters\":1", "\"left_out\":3", "max_depth")
-                    .endsWith("[1]\n");
+                    .endsWith("[1]");
 
             assertThat(receive(server)).containsExactly("leased");
             ask(server, "PATCH ~ {'max_depth':9}");
@@ -164,7 +168,7 @@ final class QueueFolderImportTest {
                     .doesNotContain(ids.getFirst());
 
             ask(server, "DELETE /api/v1/jobs/mail");
-            assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]\n");
+            assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]");
         }
     }
 
