@@ -11,6 +11,7 @@ import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import io.synap.server.data.dump.RespRoomLoadCommand;
 import java.io.IOException;
@@ -82,6 +83,10 @@ final class FolderRoomImporter {
         return "room " + RespImportSession.describe(room.database(), room.name());
     }
 
+    private static String describe(StreamRoom room, SharedConsumerGroup group) {
+        return "group " + Bytes.of(group.name()) + " of " + describe(room);
+    }
+
     private void load(Shard shard, StreamRoom room) throws IOException {
         long epoch = step(
                         room,
@@ -94,8 +99,9 @@ final class FolderRoomImporter {
                         room.lastIdNumber(),
                         room.entriesAdded())
                 .integer();
+        List<SharedConsumerGroup> groups;
         try {
-            fill(shard, room, epoch);
+            groups = fill(shard, room, epoch);
         } catch (SynapClientException | IOException e) {
             try {
                 var _ = step(room, "ABORT", epoch);
@@ -106,7 +112,7 @@ final class FolderRoomImporter {
             throw e;
         }
         summary.add("events", room.length());
-        for (SharedConsumerGroup group : groupsOf(room)) {
+        for (SharedConsumerGroup group : groups) {
             summary.add("groups", 1);
             summary.add("group_pending", group.pendingCount());
             summary.add("group_dead_letters", group.deadLetterCount());
@@ -117,14 +123,25 @@ final class FolderRoomImporter {
         }
     }
 
-    private void fill(Shard shard, StreamRoom room, long epoch) throws IOException {
+    /** Fills and renames the staging room, and returns the groups that it has. */
+    private List<SharedConsumerGroup> fill(Shard shard, StreamRoom room, long epoch) throws IOException {
         StreamRoom.Config config = room.config();
         long memoryBytes = enableSealing(room, epoch);
         var _ = payload.take();
         sendEvents(shard, room, epoch);
+        List<SharedConsumerGroup> groups = new ArrayList<>();
         for (SharedConsumerGroup group : groupsOf(room)) {
             payload.addGroup(group);
-            sendPayload(room, "GROUP", epoch);
+            if (payload.size() > RespRoomLoadCommand.PAYLOAD_BYTES_MAX) {
+                var _ = payload.take();
+                summary.leaveOut(
+                        "its pending deliveries and dead letters exceed "
+                                + (RespRoomLoadCommand.PAYLOAD_BYTES_MAX >> 20) + " MiB",
+                        describe(room, group));
+            } else {
+                sendPayload(room, "GROUP", epoch);
+                groups.add(group);
+            }
         }
         // Retention follows the groups, because they protect events from it.
         if (!config.equals(StreamRoom.Config.UNBOUNDED)) {
@@ -140,6 +157,7 @@ final class FolderRoomImporter {
         }
         long deadline = folder.toWall(room.expiresAt());
         var _ = step(room, "FINISH", epoch, mode, room.maxDeletedIdMillis(), room.maxDeletedIdNumber(), deadline);
+        return groups;
     }
 
     /** Sets {@code memory_bytes} before the events, which may not fit into the memory. Returns the setting in effect. */
@@ -212,8 +230,7 @@ final class FolderRoomImporter {
             for (SharedConsumerGroup group : groupsOf(room)) {
                 if (!liveGroups.contains(new String(group.name(), StandardCharsets.ISO_8859_1))) {
                     summary.leaveOut(
-                            "its room exists without it; --replace overwrites the room",
-                            "group " + RespImportSession.describe(0, group.name()) + " of " + describe(room));
+                            "its room exists without it; --replace overwrites the room", describe(room, group));
                 }
             }
             return Result.UNCHANGED;

@@ -61,8 +61,8 @@ public final class RespRoomLoadCommand {
     /** The TTL of a staging room, which removes it if its client never returns. */
     private static final long STAGING_TTL_MILLIS = TimeUnit.HOURS.toMillis(24);
 
-    /** Bounds how long a step locks its shard, as the content limit of RESTORE does. */
-    private static final int PAYLOAD_BYTES_MAX = 64 << 20;
+    /** Bounds how long a step locks its shard. The request then also fits the default query buffer. */
+    public static final int PAYLOAD_BYTES_MAX = 60 << 20;
 
     private static final int ROOM = 1;
     private static final int STEP = 2;
