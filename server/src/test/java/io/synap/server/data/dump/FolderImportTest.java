@@ -336,7 +336,7 @@ final class FolderImportTest extends FolderImportFixture {
         Path key = folder.resolve("narrow.key");
         try (TestHttpClient http = new TestHttpClient()) {
             JsonNode created = http.ask(server, Files.readString(adminKey), request.replace('\'', '"'));
-            Files.writeString(key, created.path("key").asText());
+            Files.writeString(key, created.at("/key/key").asText());
         }
 
         assertThat(importFolder(backup, "--all --key-file " + key))
