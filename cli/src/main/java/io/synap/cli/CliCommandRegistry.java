@@ -136,6 +136,7 @@ public final class CliCommandRegistry {
         CommandLine parent = commandLine.getSubcommands().get(group);
         if (parent != null) {
             parent.addSubcommand(command.get())
+                    .setCaseInsensitiveEnumValuesAllowed(true)
                     .registerConverter(Duration.class, CliCommandRegistry::parseDuration)
                     .registerConverter(Instant.class, CliCommandRegistry::parseInstant)
                     .registerConverter(Path.class, FilePaths::of);
