@@ -7,12 +7,12 @@ import io.synap.engine.stream.RoomPayloadWriter;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
-import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -79,21 +79,33 @@ final class RoomLoadCommandTest extends FolderImportFixture {
                 .contains("belongs to the server");
     }
 
-    private static String damaged(String payload, SplittableRandom random) {
-        int position = random.nextInt(payload.length());
-        int value = random.nextBoolean() ? random.nextInt(6) : random.nextInt(256);
-        return payload.substring(0, position) + (random.nextInt(10) == 0 ? "" : (char) value + payload.substring(position + 1));
+    /** The payload with each byte changed in turn to 0, 1 and 255, and cut off at some places. */
+    private static List<String> damaged(String payload) {
+        List<String> variants = new ArrayList<>();
+        for (int position = 0; position < payload.length(); position++) {
+            for (char value : new char[] {0, 1, 255}) {
+                if (payload.charAt(position) != value) {
+                    variants.add(payload.substring(0, position) + value + payload.substring(position + 1));
+                }
+            }
+            if (position % 7 == 1) {
+                variants.add(payload.substring(0, position));
+            }
+        }
+        return variants;
     }
 
     @Test
     void damagedPayloadsAreRefusedOrGiveRoomsThatRecover() throws IOException {
-        SplittableRandom random = new SplittableRandom(TestSeed.get());
+        List<List<String>> loads = new ArrayList<>();
+        damaged(events).forEach(variant -> loads.add(List.of(variant, group)));
+        damaged(group).forEach(variant -> loads.add(List.of(events, variant)));
         int refused = 0;
-        for (int i = 0; i < 600; i++) {
+        for (int i = 0; i < loads.size(); i++) {
             String room = "copy" + i;
             String epoch = startLoad(room);
-            String replies = ours.call("SLOAD", room, "EVENTS", epoch, i % 3 == 0 ? damaged(events, random) : events)
-                    + ours.call("SLOAD", room, "GROUP", epoch, i % 3 == 0 ? group : damaged(group, random));
+            String replies = ours.call("SLOAD", room, "EVENTS", epoch, loads.get(i).getFirst())
+                    + ours.call("SLOAD", room, "GROUP", epoch, loads.get(i).getLast());
             assertThat(replies).matches("(\\+OK\r\n|-.*(malformed|at most).*\r\n){2}");
             refused += replies.contains("-") ? 1 : 0;
             data.run("SLOAD " + room + " FINISH " + epoch + " KEEP 0 0 0", "XADD " + room + " 5-1 f 1");
@@ -101,7 +113,7 @@ final class RoomLoadCommandTest extends FolderImportFixture {
                             + ours.call("XAUTOCLAIM", room, "g", "eve", "0", "0"))
                     .doesNotContainIgnoringCase("internal");
         }
-        assertThat(refused).isBetween(100, 500);
+        assertThat(refused).isBetween(100, loads.size() - 100);
 
         Map<String, String> before = eventsByRoom();
         for (int restart = 0; restart < 2; restart++) {
