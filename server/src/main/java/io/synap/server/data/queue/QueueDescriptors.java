@@ -381,5 +381,20 @@ public final class QueueDescriptors {
                     .requestBody(FieldSchema.NONE)
                     .returns(SUCCESS));
 
+    static final CommandSpec IMPORT = ON_QUEUE.admin(
+                    "queue.import", "Adds a batch of messages or dead letters that synap import folder has read.")
+            .flagged(RedisCommandFlag.WRITE)
+            .takes(optional(
+                    QueueFields.PAYLOAD.about("The batch, in the binary format of the log."),
+                    QueueFields.PAYLOAD_BASE64))
+            .returns(
+                    QueueFields.IMPORTED,
+                    QueueFields.RENUMBERED,
+                    QueueFields.PRESENT,
+                    QueueFields.KNOWN_KEYS,
+                    QueueFields.WITHOUT_CAPACITY)
+            .withRetrySafety(RetrySafety.FREELY)
+            .auditedAsAdministrative();
+
     private QueueDescriptors() {}
 }
