@@ -150,7 +150,7 @@ final class QueueImporter {
         while (left > 0) {
             QueueOperation.Import batch = exporter.batch(dead, position, BATCH_MESSAGES_MAX, BATCH_BYTES_MAX);
             Value result = send(batch);
-            record(counter, result);
+            count(counter, result);
             position = batch.messages().getLast().state().position();
             left -= batch.messages().size();
             long refused = result.get("without_capacity").integer();
@@ -165,7 +165,7 @@ final class QueueImporter {
         }
     }
 
-    private void record(String counter, Value result) {
+    private void count(String counter, Value result) {
         summary.add(counter, result.get("imported").integer());
         addUnlessZero(counter + "_present", result.get("present"));
         addUnlessZero(counter + "_with_known_key", result.get("known_keys"));
