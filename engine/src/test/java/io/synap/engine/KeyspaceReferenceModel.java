@@ -72,6 +72,7 @@ final class KeyspaceReferenceModel {
             case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
             case SystemRecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
             case ShardControlOperation.CacheReply _,
+                    ShardControlOperation.ForgetCachedValues _,
                     ShardControlOperation.SetPlacement _,
                     ShardControlOperation.MigrationChunk _,
                     ShardControlOperation.RetainHistoryFiles _,

@@ -61,7 +61,8 @@ public final class OperationCodec {
             case ShardControlOperation.SkipSequences _, ShardControlOperation.StartIncarnation _ -> 0;
             case ShardControlOperation.CacheReply cacheReply ->
                 cacheReply.reply().length();
-            case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
+            case ShardControlOperation.ForgetCachedValues _ -> 0;
+                    case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
             case ShardControlOperation.MigrationChunk chunk -> chunk.bytes().length();
             case ShardControlOperation.RetainHistoryFiles retain ->
                 retain.fileIds().size() * ShardControlOperation.RetainHistoryFiles.FILE_ID_BYTES;
@@ -138,6 +139,8 @@ public final class OperationCodec {
                         cacheReply.reply(),
                         0,
                         cacheReply.command());
+            case ShardControlOperation.ForgetCachedValues _ ->
+                encodePlain(target, OperationType.REMEMBER, OperationFlags.EXTENDED, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
             case ShardControlOperation.SetPlacement setPlacement -> encodePlacement(setPlacement.placement(), target);
             case ShardControlOperation.MigrationChunk chunk ->
                 encodePlain(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, chunk.bytes(), 0, 0);
@@ -208,7 +211,10 @@ public final class OperationCodec {
                 EncodedOperation.startsIncarnation(operation)
                         ? new ShardControlOperation.StartIncarnation(EncodedOperation.argument(operation))
                         : new ShardControlOperation.SkipSequences();
-            case OperationType.REMEMBER -> new ShardControlOperation.CacheReply(argument, value);
+            case OperationType.REMEMBER ->
+                (flags & OperationFlags.EXTENDED) == 0
+                        ? new ShardControlOperation.CacheReply(argument, value)
+                        : new ShardControlOperation.ForgetCachedValues();
             case OperationType.MOVE_PLACE ->
                 new ShardControlOperation.SetPlacement(readPlacement(new OperationBodyReader().wrap(operation)));
             case OperationType.MOVE_PIECE -> new ShardControlOperation.MigrationChunk(value);

@@ -33,8 +33,9 @@ public final class OperationFlags {
     public static final int OVERSHOOTS = 1 << 11;
 
     /**
-     * The form of a queue operation that needs feature level 10. QUEUE_PUBLISH: a message has a
+     * The form of an operation that needs feature level 10. QUEUE_PUBLISH: a message has a
      * {@link QueueMessageExtension}. QUEUE_ACK: it has a result. QUEUE_EXTEND: it sets an annotation instead of the lease.
+     * REMEMBER: it is a {@link ShardControlOperation.ForgetCachedValues}.
      */
     public static final int EXTENDED = 1 << 12;
 

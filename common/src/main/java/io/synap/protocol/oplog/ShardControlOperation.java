@@ -40,6 +40,12 @@ public sealed interface ShardControlOperation extends Operation {
     record CacheReply(long command, Bytes reply) implements ShardControlOperation {}
 
     /**
+     * Overwrites the values and replies that the shard's idempotency sessions have cached. A retry of such a request
+     * fails with RESULT_FORGOTTEN, and is not executed again.
+     */
+    record ForgetCachedValues() implements ShardControlOperation {}
+
+    /**
      * Sets which shard group serves the shard. A shard that has migrated away, or starts to migrate in, loses all
      * client data.
      */

@@ -139,6 +139,20 @@ final class IdempotencySession extends CopyOnWriteUnit {
         return true;
     }
 
+    boolean hasCachedValue() {
+        return results.find(IdempotentResult::hasValue) != 0;
+    }
+
+    void forgetCachedValues() {
+        // The predicate never matches, so find visits every result.
+        var _ = results.find(result -> {
+            if (IdempotentResult.hasValue(result)) {
+                IdempotentResult.discardData(result);
+            }
+            return false;
+        });
+    }
+
     long usedBytes() {
         return OVERHEAD_BYTES + (long) results.bytes();
     }

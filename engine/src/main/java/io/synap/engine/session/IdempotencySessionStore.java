@@ -14,6 +14,7 @@ import io.synap.protocol.oplog.IdempotencyHeader;
 import io.synap.protocol.oplog.IdempotencyLimits;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.protocol.oplog.OperationBodyReader;
+import io.synap.protocol.oplog.OperationFlags;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -346,13 +347,30 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /**
      * Executes REMEMBER, the only session operation. It passes itself to the sink, so that the reply it carries is
-     * cached as its result.
+     * cached as its result. With the flag EXTENDED, it overwrites the cached values of all sessions instead.
      */
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
+        if (EncodedOperation.hasFlag(operation, OperationFlags.EXTENDED)) {
+            forgetCachedValues(outcome);
+            return;
+        }
         outcome.markApplied(0);
         outcome.setNumber(EncodedOperation.argument(operation));
         sink.value(operation);
+    }
+
+    private void forgetCachedValues(OperationOutcome outcome) {
+        if (journal.isOpen()) {
+            throw new IllegalStateException("the erasure of cached values cannot be rolled back");
+        }
+        for (IdempotencySession session = leastRecentlyUsed; session != null; session = session.newer) {
+            if (session.hasCachedValue()) {
+                units.beforeChange(session);
+                session.forgetCachedValues();
+                outcome.markApplied(0);
+            }
+        }
     }
 
     @Override

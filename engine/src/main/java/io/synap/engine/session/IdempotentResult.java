@@ -26,7 +26,7 @@ final class IdempotentResult {
     static final int ENTRY = 1;
     /** The ids of events, one for each item. */
     static final int EVENT_IDS = 2;
-    /** The result was too large to be cached. */
+    /** The result was too large to be cached, or an erasure has overwritten it. */
     static final int DISCARDED = 3;
 
     /** The reply of a whole request: its length (u32) and its bytes. */
@@ -60,6 +60,21 @@ final class IdempotentResult {
 
     static long version(long result) {
         return RawMemory.getLong(result + 24);
+    }
+
+    /** Whether the result has a key's value or a reply, which can quote any data. */
+    static boolean hasValue(long result) {
+        if (dataKind(result) == REPLY && NoOpRecordCodec.isNoOp(result)) {
+            // The reply is the result of the no-op. It follows the number of items, which is 0, and its own length.
+            return hasValue(result + HEAD_BYTES + 2 * Integer.BYTES);
+        }
+        return dataKind(result) == ENTRY || dataKind(result) == REPLY;
+    }
+
+    /** Marks the result as discarded, and overwrites its data with zeros. It keeps its length. */
+    static void discardData(long result) {
+        RawMemory.putByte(result + 6, (byte) DISCARDED);
+        RawMemory.fill(result + HEAD_BYTES, length(result) - HEAD_BYTES, (byte) 0);
     }
 
     /** Writes everything before the items, except the length. */

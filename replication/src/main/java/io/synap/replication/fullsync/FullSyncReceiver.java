@@ -265,6 +265,23 @@ public final class FullSyncReceiver implements Closeable {
         }
     }
 
+    /**
+     * Durably deletes the files of earlier full syncs, except quarantined data. No full sync may be running, and the data
+     * must be consistent.
+     */
+    public static void deleteLeftovers(FileStore files, Path directory) throws IOException {
+        if (isComplete(files, directory)) {
+            throw new IOException("it is about to install a full sync");
+        }
+        for (String name : List.of(FOLDER, REPLACED, DISCARDED)) {
+            Path folder = directory.resolve(name);
+            if (files.exists(folder)) {
+                deleteAll(files, folder);
+                files.syncDirectory(folder);
+            }
+        }
+    }
+
     private static void deleteAll(FileStore files, Path folder) throws IOException {
         if (files.exists(folder)) {
             for (String name : files.list(folder)) {

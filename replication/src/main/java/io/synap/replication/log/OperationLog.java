@@ -393,6 +393,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 sequences, holds.firstNeededSegment(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
     }
 
+    /** The number of the oldest segment. */
+    public long firstSegment() {
+        return chain.firstSegment();
+    }
+
     /** The parts of the log that are kept for replicas. */
     public WalRetentionHolds retentionHolds() {
         return holds;

@@ -91,12 +91,18 @@ public final class WalRetentionHolds {
         isAbsent = check;
     }
 
-    /** Ends the holds of absent replicas on segments before this one, and returns the names of those replicas. */
-    public synchronized List<String> releaseAbsent(long beforeSegment) {
-        List<String> replicas = firstSegmentByReplica.entrySet().stream()
-                .filter(hold -> hold.getValue() < beforeSegment && isAbsent.test(hold.getKey()))
+    /** Returns the names of the replicas that hold a segment before this one. */
+    public synchronized List<String> holdersBefore(long segment) {
+        return firstSegmentByReplica.entrySet().stream()
+                .filter(hold -> hold.getValue() < segment)
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Ends the holds of absent replicas on segments before this one, and returns the names of those replicas. */
+    public synchronized List<String> releaseAbsent(long beforeSegment) {
+        List<String> replicas =
+                holdersBefore(beforeSegment).stream().filter(isAbsent).toList();
         replicas.forEach(this::release);
         return replicas;
     }

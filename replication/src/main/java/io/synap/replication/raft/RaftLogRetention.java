@@ -38,6 +38,14 @@ final class RaftLogRetention {
             Collection<CommitInfoProto> commits,
             boolean servedFullSync) {
         long lastUnneededIndex = servedFullSync ? -1 : lastPurgeableIndex.applyAsLong(BYTES_MIN, ENTRIES_MIN);
+        return Math.max(
+                Math.min(lastUnneededIndex, lastIndexThatNoMemberNeeds(members, commits)),
+                lastPurgeableIndex.applyAsLong(BYTES_MAX, ENTRIES_MAX));
+    }
+
+    /** Returns the last entry that no member needs to catch up, as far as their commit indexes are known. */
+    static long lastIndexThatNoMemberNeeds(Collection<RaftPeer> members, Collection<CommitInfoProto> commits) {
+        long lastUnneededIndex = Long.MAX_VALUE;
         for (RaftPeer member : members) {
             long commitIndex = commits.stream()
                     .filter(commitInfo ->
@@ -48,6 +56,6 @@ final class RaftLogRetention {
             // Keep one more entry, because AppendEntries refers to the entry before its first entry.
             lastUnneededIndex = Math.min(lastUnneededIndex, commitIndex - 1);
         }
-        return Math.max(lastUnneededIndex, lastPurgeableIndex.applyAsLong(BYTES_MAX, ENTRIES_MAX));
+        return lastUnneededIndex;
     }
 }

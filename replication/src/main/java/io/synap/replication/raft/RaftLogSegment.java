@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -238,14 +239,20 @@ final class RaftLogSegment {
      * next segment's name, so the segment's own file may be missing.
      */
     static long lastIndexOfSegmentContaining(Path segmentDirectory, long index) {
+        return firstIndexes(segmentDirectory)
+                .map(first -> first - 1)
+                .filter(end -> end >= index)
+                .min()
+                .orElse(-1);
+    }
+
+    /** The index at which each segment of a running member begins, in any order. */
+    static LongStream firstIndexes(Path segmentDirectory) {
         // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
         return Stream.of(Objects.requireNonNullElse(segmentDirectory.toFile().listFiles(), new File[0]))
                 .map(File::toPath)
                 .filter(file -> lastIndexFromName(file) >= 0)
-                .mapToLong(file -> firstIndexOf(file) - 1)
-                .filter(end -> end >= index)
-                .min()
-                .orElse(-1);
+                .mapToLong(RaftLogSegment::firstIndexOf);
     }
 
     /** The files that can have entries after an index, in order. */

@@ -11,6 +11,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -490,6 +491,15 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                             UUID.fromString(groupFolder.getFileName().toString())))
                     .orElse(null);
         }
+    }
+
+    /**
+     * Removes all present entries from the files of the Raft log, once every member has them. It blocks.
+     *
+     * @throws IOException with the obstacle, if that is not done within the timeout
+     */
+    public void eraseLog(ReplicationStorage storage, Duration timeout) throws IOException {
+        new RaftLogEraser(stateMachine, storage, group.scheduler()).erase(timeout);
     }
 
     /** The number of elections that this member has started because a majority suspected the leader. */

@@ -138,8 +138,8 @@ public final class RaftStateMachine extends BaseStateMachine {
      */
     private volatile @Nullable RaftWatermark watermark;
 
-    /** The last index of the newest segment that could not be read; -1 for none. */
-    private final AtomicLong unreadableSegmentLastIndex = new AtomicLong(-1);
+    /** The last entry that is purged regardless of the retention, because it is unreadable or erased; -1 for none. */
+    private final AtomicLong forcedPurgeIndex = new AtomicLong(-1);
 
     /** Confined to the apply thread. */
     private long bytesSinceCheckpoint;
@@ -299,11 +299,17 @@ public final class RaftStateMachine extends BaseStateMachine {
     void schedulePurgeOfUnreadableSegment(long index, IOException cause) {
         long end = RaftLogSegment.lastIndexOfSegmentContaining(
                 RaftNode.raftStorageDirectory(directory, getGroupId()).resolve(RaftNode.CURRENT_DIRECTORY), index);
-        if (unreadableSegmentLastIndex.getAndAccumulate(end, Math::max) < end) {
+        if (schedulePurge(end)) {
             LOG.error(
                     "entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
         }
+    }
+
+    /** Purges the applied entries up to the end of a segment. Returns whether no earlier call has covered that index. */
+    boolean schedulePurge(long index) {
+        boolean isHighest = forcedPurgeIndex.getAndAccumulate(index, Math::max) < index;
         checkpointExecutor.execute(this::checkpointAndPurge);
+        return isHighest;
     }
 
     /** Takes a checkpoint. Returns -1 instead of its index, because Ratis would purge all entries up to that index. */
@@ -331,7 +337,7 @@ public final class RaftStateMachine extends BaseStateMachine {
                     member.getRaftConf().getAllPeers(),
                     member.getCommitInfos(),
                     log.localLog().retentionHolds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
-            long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableSegmentLastIndex.get()));
+            long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, forcedPurgeIndex.get()));
             if (purgeIndex >= 0) {
                 // Fsync the watermark first. Once the configuration entry is purged, only the watermark's checksum can
                 // verify the stored configuration.

@@ -199,6 +199,14 @@ public final class Snapshotter implements AutoCloseable {
         return runExclusive(this::takeSnapshot);
     }
 
+    /** Deletes the files that were retained at the last snapshot and no longer are. Returns the oldest remaining segment. */
+    public CompletableFuture<Long> trimLog() {
+        return runExclusive(() -> {
+            deleteObsoleteFiles(manifest.manifest());
+            return log.firstSegment();
+        });
+    }
+
     /** Runs work on the thread that takes snapshots and trims the log, so that neither happens meanwhile. */
     @SuppressWarnings("unchecked") // The task completes with what its own work returned.
     public <T> CompletableFuture<T> runExclusive(Callable<T> work) {

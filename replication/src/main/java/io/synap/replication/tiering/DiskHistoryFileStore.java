@@ -497,6 +497,11 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         return table.neededSinceNewestSnapshot();
     }
 
+    /** The files that no room refers to, and that are still on disk or wait to be written. */
+    public List<HistoryFileId> releasedFiles() {
+        return table.select(state -> state.isReleased() && (state.hasFile || state.unwritten));
+    }
+
     /** The referenced files that are known to be missing or damaged. */
     public List<HistoryFileId> missingOrDamagedFiles() {
         return table.unreadableFiles();

@@ -372,6 +372,15 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
     }
 
+    /** See {@link RaftNode#eraseLog}. */
+    public void eraseRaftLog(Duration timeout) throws IOException, InterruptedException {
+        // Ratis applies entries before the start has returned.
+        if (!started.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            throw new IOException("it has not joined its group");
+        }
+        Objects.requireNonNull(raftNode).eraseLog(storage(), timeout);
+    }
+
     /** The RPC server for the other shard groups. */
     public ShardGroupRpcServer shardGroupRpcServer() {
         return shardGroupRpcServer;

@@ -32,6 +32,9 @@ public final class FeatureLevel {
     /** Queues have message keys, outcomes and fairness keys, and a job is a keyed message. */
     public static final int MESSAGE_KEYS = 10;
 
+    /** An erasure has RPCs, and an operation that overwrites the values in idempotency sessions. */
+    public static final int ERASURE = 10;
+
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", MESSAGE_KEYS);
 

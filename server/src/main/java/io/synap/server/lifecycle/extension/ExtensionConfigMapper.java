@@ -73,7 +73,7 @@ public final class ExtensionConfigMapper {
                 Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
                 config.heapBytes(),
                 new LogIndexSettings(
-                        dataFolder.map(folder -> folder.resolve("log-index")),
+                        dataFolder.map(folder -> folder.resolve(ExtensionHost.INDEX_FOLDER)),
                         config.indexFreeBytesMin(),
                         Duration.ofMillis(config.searchTimeoutMillis())),
                 Duration.ofDays(config.retentionDays()),

@@ -18,6 +18,7 @@ import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.descriptor.LogAnalysisDescriptors;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.share.ShareLinkCommands;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
@@ -42,6 +43,8 @@ import io.synap.server.core.value.NativeByteString;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -83,6 +86,10 @@ public final class ExtensionHost implements AutoCloseable {
     /** The shard of all rooms of extensions. */
     public static final int EXTENSION_SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
 
+    /** The folder of the search index in the data directory. */
+    static final String INDEX_FOLDER = "log-index";
+
+    private static final Duration INDEX_ERASURE_TIMEOUT = Duration.ofMinutes(10);
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
     private static final Duration HANDLER_STOP_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration RUNTIME_STOP_TIMEOUT = Duration.ofSeconds(3);
@@ -302,6 +309,25 @@ public final class ExtensionHost implements AutoCloseable {
     /** Like {@link #getOrStartRuntime}, but returns the log analysis service. */
     public LogAnalysisService analysis() {
         return getOrStartRuntime().get(LogAnalysisService.class);
+    }
+
+    /**
+     * Removes the tokens of deleted logs from the search index in a data directory. It blocks.
+     *
+     * @throws IOException with the obstacle
+     */
+    public void eraseSearchIndex(Path dataDirectory) throws IOException {
+        if (!Files.exists(dataDirectory.resolve(INDEX_FOLDER))) {
+            return;
+        }
+        if (tails == null) {
+            throw new IOException("it has a search index although logs.enabled is false; delete " + INDEX_FOLDER);
+        }
+        LogSearchIndex index = analysis().index();
+        boolean hasRecords = node.engine().shard(EXTENSION_SHARD).placement().isOwned();
+        if (!(hasRecords ? index.eraseAllDeleted(INDEX_ERASURE_TIMEOUT) : index.deleteFiles(INDEX_ERASURE_TIMEOUT))) {
+            throw new IOException("its search index is paused, or is still being rewritten");
+        }
     }
 
     public AuditLog audit() {

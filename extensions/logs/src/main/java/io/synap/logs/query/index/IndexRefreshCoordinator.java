@@ -1,6 +1,7 @@
 package io.synap.logs.query.index;
 
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -9,18 +10,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates searches with the {@link LogIndexer} thread. A search requests its project and waits until the indexer
  * publishes a view, a snapshot of the indexed offsets, that is recent enough. Thread-safe.
  */
 final class IndexRefreshCoordinator {
+    /** The work of an erasure on all partitions. */
+    enum WholeIndexTask {
+        /** Removes the tokens of all deleted projects and records. */
+        EXPUNGE,
+        /** Deletes the index. */
+        DELETE
+    }
+
     final PartitionReaderCache readers = new PartitionReaderCache();
 
     private final Duration farViewAgeMax;
     private final Set<String> requestedProjects = new HashSet<>();
     /** The projects whose deleted records a hard delete wants removed from the files. */
     private final Map<String, CompletableFuture<Void>> requestedErasures = new HashMap<>();
+
+    private final Map<WholeIndexTask, CompletableFuture<Void>> requestedTasks = new EnumMap<>(WholeIndexTask.class);
 
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
@@ -103,6 +115,19 @@ final class IndexRefreshCoordinator {
         return erasure.isDone();
     }
 
+    /** Has the indexer run a task on the whole index. Returns false if it is paused, or is not done in time. */
+    synchronized boolean run(WholeIndexTask task, Duration wait) {
+        CompletableFuture<Void> done = requestedTasks.computeIfAbsent(task, _ -> new CompletableFuture<>());
+        notifyAll();
+        waitUntil(() -> done.isDone() || (task == WholeIndexTask.EXPUNGE && isPaused()), wait.toNanos());
+        return done.isDone();
+    }
+
+    /** Returns the future of a requested task, which the indexer must complete or abandon; null without a request. */
+    synchronized @Nullable CompletableFuture<Void> takeRequest(WholeIndexTask task) {
+        return requestedTasks.remove(task);
+    }
+
     synchronized Map<String, CompletableFuture<Void>> takeRequestedErasures() {
         Map<String, CompletableFuture<Void>> taken = Map.copyOf(requestedErasures);
         requestedErasures.clear();
@@ -147,7 +172,11 @@ final class IndexRefreshCoordinator {
     /** Waits for work; false if the indexer must end. */
     synchronized boolean await(long nanos) {
         waitUntil(
-                () -> !requestedProjects.isEmpty() || !requestedErasures.isEmpty() || isIntegrityCheckRequested, nanos);
+                () -> !requestedProjects.isEmpty()
+                        || !requestedErasures.isEmpty()
+                        || !requestedTasks.isEmpty()
+                        || isIntegrityCheckRequested,
+                nanos);
         return !isStopped();
     }
 

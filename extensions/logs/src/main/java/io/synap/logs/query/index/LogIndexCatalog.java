@@ -318,6 +318,16 @@ final class LogIndexCatalog implements Closeable {
         }
     }
 
+    /**
+     * Expunges every partition. One without deleted documents can still have uncommitted files of a crashed process,
+     * which only a writer removes.
+     */
+    void expungeAll() throws IOException {
+        for (LogIndexPartition each : partitions.keySet()) {
+            expungePartition(each);
+        }
+    }
+
     /** Expunges the next partition that has deleted text. Returns false at the end of a pass over all partitions. */
     boolean expungeNext() throws IOException {
         var remaining = lastExpunged == null ? partitions : partitions.tailMap(lastExpunged, false);

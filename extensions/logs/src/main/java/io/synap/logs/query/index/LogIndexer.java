@@ -3,6 +3,7 @@ package io.synap.logs.query.index;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomInfo;
+import io.synap.logs.query.index.IndexRefreshCoordinator.WholeIndexTask;
 import io.synap.logs.query.index.LogIndexStatus.State;
 import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.LogProjectRooms;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,6 +77,9 @@ final class LogIndexer implements AutoCloseable {
 
     /** The hard deletes that wait for the removal of their tokens, by project. */
     private final Map<String, CompletableFuture<Void>> erasures = new HashMap<>();
+
+    /** The erasures that wait until all partitions are expunged. */
+    private final List<CompletableFuture<Void>> expungeRequests = new ArrayList<>();
 
     private long nextExpungeNanos = System.nanoTime() + EXPUNGE_INTERVAL.toNanos();
     private long expungePassNanos;
@@ -131,6 +137,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void runRound() throws IOException {
+        deleteIfRequested();
         takeErasures();
         Set<String> requestedProjects = new HashSet<>(refreshCoordinator.takeRequestedProjects());
         requestedProjects.addAll(erasures.keySet());
@@ -141,6 +148,7 @@ final class LogIndexer implements AutoCloseable {
         if (catalog == null && laggingRooms.isEmpty() && !hasStoredIndex()) {
             erasures.values().forEach(refreshCoordinator::complete);
             erasures.clear();
+            completeExpungeRequests();
             return;
         }
         LogIndexCatalog openCatalog = catalog == null ? openCatalog() : catalog;
@@ -154,6 +162,7 @@ final class LogIndexer implements AutoCloseable {
         }
         completeErasures(openCatalog, hasDiskSpace);
         if (hasDiskSpace) {
+            expungeAllIfRequested(openCatalog);
             expungeIfDue(openCatalog);
         }
         // A rebuild ends once no room lags, unless indexing has merely stopped for lack of disk space.
@@ -179,7 +188,39 @@ final class LogIndexer implements AutoCloseable {
         }
     }
 
+    private void deleteIfRequested() throws IOException {
+        CompletableFuture<Void> deletion = refreshCoordinator.takeRequest(WholeIndexTask.DELETE);
+        if (deletion != null) {
+            refreshCoordinator.publish(LogIndexView.NONE);
+            if (publishedCatalog != null) {
+                publishedCatalog.closeReaders();
+                publishedCatalog = null;
+            }
+            closeCatalog();
+            isCommitted = true;
+            IOUtils.rm(folder());
+            refreshCoordinator.complete(deletion);
+        }
+    }
+
+    private void expungeAllIfRequested(LogIndexCatalog openCatalog) throws IOException {
+        if (!expungeRequests.isEmpty()) {
+            // The sweep finds the deleted projects.
+            sweepAllRooms();
+            openCatalog.expungeAll();
+            refreshCoordinator.markStale();
+            completeExpungeRequests();
+        }
+    }
+
+    private void completeExpungeRequests() {
+        expungeRequests.forEach(refreshCoordinator::complete);
+        expungeRequests.clear();
+    }
+
     private void takeErasures() {
+        Optional.ofNullable(refreshCoordinator.takeRequest(WholeIndexTask.EXPUNGE))
+                .ifPresent(expungeRequests::add);
         refreshCoordinator.takeRequestedErasures().forEach((project, erasure) -> {
             CompletableFuture<Void> earlier = erasures.put(project, erasure);
             if (earlier != null) {
@@ -249,15 +290,10 @@ final class LogIndexer implements AutoCloseable {
     private void sweepAllRooms() throws IOException {
         long start = System.nanoTime();
         Set<String> projects = new HashSet<>();
-        store.client()
-                .rooms(Codec.bytes())
-                .blocking()
-                .list(LogProjectRooms.RECORDS)
-                .forEach(room -> {
-                    String project = room.room().substring(LogProjectRooms.RECORDS.length());
-                    projects.add(project);
-                    enqueueIfLagging(project, room);
-                });
+        forEachProject((project, room) -> {
+            projects.add(project);
+            enqueueIfLagging(project, room);
+        });
         long end = System.nanoTime();
         nextSweepNanos = end
                 + Math.clamp(
@@ -289,6 +325,15 @@ final class LogIndexer implements AutoCloseable {
         }
         store.counters().indexBehindBatches.set(batches);
         refreshCoordinator.readers.evict();
+    }
+
+    /** Passes each project with the room of its records to the action. Any thread may call it. */
+    void forEachProject(BiConsumer<String, RoomInfo> action) {
+        store.client()
+                .rooms(Codec.bytes())
+                .blocking()
+                .list(LogProjectRooms.RECORDS)
+                .forEach(room -> action.accept(room.room().substring(LogProjectRooms.RECORDS.length()), room));
     }
 
     private void pollProject(String project) {

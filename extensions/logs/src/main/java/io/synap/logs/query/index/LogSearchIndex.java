@@ -5,10 +5,12 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.query.index.IndexRefreshCoordinator.WholeIndexTask;
 import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
@@ -151,6 +153,27 @@ public final class LogSearchIndex implements AutoCloseable {
      */
     public boolean eraseDeleted(String project, Duration wait) {
         return ensureStarted().erase(project, wait);
+    }
+
+    /**
+     * Removes the tokens of all deleted projects and records from this node's files.
+     *
+     * @param wait the longest wait for each project, and for the final pass over all partitions
+     * @return false if the index is paused, or is not finished in time; it continues
+     */
+    public boolean eraseAllDeleted(Duration wait) {
+        IndexRefreshCoordinator coordinator = ensureStarted();
+        List<String> projects = new ArrayList<>();
+        indexer.forEachProject((project, _) -> projects.add(project));
+        return projects.stream()
+                        .allMatch(project -> coordinator.status().state() != LogIndexStatus.State.PAUSED
+                                && coordinator.erase(project, wait))
+                && coordinator.run(WholeIndexTask.EXPUNGE, wait);
+    }
+
+    /** Deletes the files of a node whose shard group no longer has the records. Returns whether that was done in time. */
+    public boolean deleteFiles(Duration wait) {
+        return ensureStarted().run(WholeIndexTask.DELETE, wait);
     }
 
     /** The current indexing lag. */
