@@ -173,6 +173,7 @@ public final class CliCommandRegistry {
         factories.put("performance", PerformanceCliCommands::group);
         factories.put("clients", ServerCliCommands::clients);
         factories.put("snapshot", ServerCliCommands::snapshot);
+        factories.put("erase", ServerCliCommands::erase);
         factories.put("profile", ProfilerCliCommand::command);
         factories.put("benchmark", BenchmarkCliCommands::group);
         factories.put("replica", ReplicaCliCommands::group);

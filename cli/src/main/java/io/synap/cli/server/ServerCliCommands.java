@@ -8,6 +8,7 @@ import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.wire.Value;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
 /** The CLI commands for server status and administration. Stateless. */
 public final class ServerCliCommands {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(30);
+    private static final Duration ERASURE_DEADLINE = Duration.ofHours(24);
     private static final List<String> CLIENT_COLUMNS = List.of("id", "protocol", "addr", "name", "age", "idle");
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][\\w:]*)(?:\\{(.*)\\})? (\\S+)");
 
@@ -69,6 +71,22 @@ public final class ServerCliCommands {
                                 run,
                                 CliHttpClient.json(
                                         run, "POST", "/api/v1/snapshot", run.deadlineOr(SNAPSHOT_DEADLINE))));
+    }
+
+    public static CliCommand erase() {
+        return new CliCommand("erase", "Remove all deleted data from the disks. This ends the undo window.")
+                .with(ConfirmationPrompt.YES)
+                .runs(run -> {
+                    run.output()
+                            .note("This ends the undo window: no server can be restored to an earlier time afterwards.");
+                    if (!ConfirmationPrompt.isConfirmed(run, "Erase all deleted data from the disks?")) {
+                        return ExitCodes.NEGATIVE;
+                    }
+                    Value result = CliHttpClient.json(run, "POST", "/api/v1/erasures", run.deadlineOr(ERASURE_DEADLINE));
+                    // The message has several lines.
+                    run.output().value(result, result.get("message").text());
+                    return ExitCodes.OK;
+                });
     }
 
     /** Columns that are empty for all clients are left out. */

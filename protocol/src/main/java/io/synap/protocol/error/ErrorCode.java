@@ -148,6 +148,7 @@ public enum ErrorCode {
     HOOK_REFUSED(Kind.REJECTED, 403, "ERR", "the application's backend refuses this"),
     HOOK_FAILED(Kind.UNAVAILABLE, 502, "ERR", "the application's backend did not return a valid response"),
     CANNOT_FOLLOW(Kind.REJECTED, 409, "ERR", "the server cannot follow this primary"),
+    ERASURE_INCOMPLETE(Kind.REJECTED, 409, "ERR", "the erasure has not finished on every server; run it again"),
     CLUSTER_REFUSED(Kind.REJECTED, 409, "ERR", "the cluster refuses this"),
     LIMIT_REACHED(Kind.REJECTED, 409, "LIMITREACHED", "a limit of the server is reached"),
 

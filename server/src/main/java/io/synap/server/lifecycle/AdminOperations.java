@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AdminOperations {
     private static final Logger LOG = LoggerFactory.getLogger(AdminOperations.class);
-    private static final String BACKUP_FOLDER = "backups";
+    static final String BACKUP_FOLDER = "backups";
     private static final Pattern BACKUP_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private final NodeStorage storage;
@@ -297,7 +297,7 @@ final class AdminOperations {
         return fields;
     }
 
-    private static <T> CompletableFuture<T> persistenceDisabledFailure() {
+    static <T> CompletableFuture<T> persistenceDisabledFailure() {
         return CompletableFuture.failedFuture(
                 new SynapException(ErrorCode.NOT_SUPPORTED, "nothing is stored on disk: persistence.enabled is false"));
     }

@@ -159,6 +159,7 @@ public final class ClusterWiring {
                     group,
                     Objects.requireNonNull(storage.storage()).log());
             shardGroupWiring.shareState(rpc.rpcClient());
+            shardGroupWiring.erasure().connectSpare(rpc.rpcClient(), group);
             maintainDiscovery(config, group, rpc, shardGroupWiring);
             return () -> {
                 fullSync.close();
@@ -180,6 +181,7 @@ public final class ClusterWiring {
                 replication,
                 restart));
         shardGroupWiring.connect(membership.shardGroupRpcServer());
+        shardGroupWiring.erasure().connectMember(membership, group);
         BackupExportService.registerHandlers(
                 membership.shardGroupRpcServer().rpcClient(), Objects.requireNonNull(storage.persistence()));
         telemetry.add(RebalanceCoordinator.start(

@@ -10,6 +10,7 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.backup.BackupCoordinator;
 import io.synap.server.cluster.discovery.PendingGroupRule;
+import io.synap.server.cluster.erasure.ErasureReport;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
@@ -97,6 +98,7 @@ final class HttpWiring implements ServerAdmin {
     private final SynapConfig config;
     private final NodeStorage storage;
     private final AdminOperations operations;
+    private final ErasureWiring erasure;
     private final MetricSourceRegistry telemetry;
     private final CommandMetrics commandMetrics;
     private final HttpMetrics httpMetrics = new HttpMetrics();
@@ -119,6 +121,7 @@ final class HttpWiring implements ServerAdmin {
             SynapConfig config,
             NodeStorage storage,
             AdminOperations operations,
+            ErasureWiring erasure,
             MetricSourceRegistry telemetry,
             CommandMetrics commandMetrics,
             ChangeFeed changeFeed,
@@ -139,6 +142,7 @@ final class HttpWiring implements ServerAdmin {
         this.config = config;
         this.storage = storage;
         this.operations = operations;
+        this.erasure = erasure;
         this.telemetry = telemetry;
         this.pubSub = pubSub;
         this.resp = resp;
@@ -430,6 +434,11 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport) {
         return operations.sendClusterBackup(transport);
+    }
+
+    @Override
+    public CompletionStage<ErasureReport> erase(OperationRequester requester) {
+        return erasure.erase(requester);
     }
 
     @Override

@@ -50,6 +50,7 @@ record ShardGroupWiring(
         CompletionEventPublisher completions,
         ReplicatedSettingsStore settings,
         FunctionLibraryStore libraries,
+        ErasureWiring erasure,
         ClusterGrid grid) {
 
     /** Called before the RPC server handles its first request. */

@@ -114,6 +114,8 @@ public final class SynapServer {
     private @Nullable AccountAuthenticator accounts;
     private @Nullable ReplicationService replication;
 
+    private @Nullable ErasureWiring erasure;
+
     /** The handle that stops the cluster components; null outside a cluster. */
     private @Nullable AutoCloseable clusterComponents;
 
@@ -310,6 +312,7 @@ public final class SynapServer {
         ReplicationService replicationService = createReplicationService(authenticator);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));
+        erasure = new ErasureWiring(config, storage, replicationService, extensions.host(), rooms.completions());
         RespCommandServices respServices = new RespWiring(
                         liveSettings, operations, commandMetrics, authenticator, replicationService)
                 .commandServices(config, storage.node(), pubSub);
@@ -322,6 +325,7 @@ public final class SynapServer {
                 config,
                 storage,
                 operations,
+                erasure,
                 telemetry,
                 commandMetrics,
                 changeFeed,
@@ -432,6 +436,7 @@ public final class SynapServer {
                 rooms.completions(),
                 settings,
                 libraries,
+                Objects.requireNonNull(erasure),
                 grid());
         clusterComponents = platform.joinStrategy()
                 .join(
@@ -638,6 +643,9 @@ public final class SynapServer {
         }
         performance.stopCharts();
         extensions.close();
+        if (erasure != null) {
+            erasure.close();
+        }
         if (replication != null) {
             replication.closePrimaryLinkAndRepair();
         }

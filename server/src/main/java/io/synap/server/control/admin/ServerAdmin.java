@@ -1,6 +1,7 @@
 package io.synap.server.control.admin;
 
 import io.synap.server.cluster.backup.BackupCoordinator;
+import io.synap.server.cluster.erasure.ErasureReport;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
@@ -53,6 +54,9 @@ public interface ServerAdmin {
 
     /** Starts a backup of all shard groups; see {@link BackupCoordinator#start}. */
     <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport);
+
+    /** Removes all deleted data from the disks of this server or of its cluster. The requester then receives an event. */
+    CompletionStage<ErasureReport> erase(OperationRequester requester);
 
     /** The effective settings, each with name, value, source, live, default, allowed and description. */
     List<Map<String, Object>> settings();

@@ -116,6 +116,13 @@ public final class ServerCommandDescriptors {
                     flag("events", "Whether it receives server-sent events."),
                     NAME,
                     string("cmd", "The client's last command.")));
+    private static final FieldSchema REMAINING_COPY = type(
+            "RemainingCopy",
+            string("kind", "The kind of place.")
+                    .oneOf("backup", "folder", "replica", "dead_letters", "superseded_shard"),
+            string("server", "The server that has it, or from which it replicates."),
+            NAME.about("The path of the folder, the name of the replica or room, or the number of the shard."));
+
     private static final FieldSchema PROFILED_METHOD = type(
             "ProfiledMethod",
             string("method", "The class and method name; for an allocation, new followed by the type."),
@@ -213,6 +220,15 @@ public final class ServerCommandDescriptors {
     public static final CommandRoute CLUSTER_BACKUP_ROUTE = CommandRoute.post("/api/v1/cluster/backup")
             .produces("application/octet-stream")
             .withSummary("Download the data of all shard groups, in the format that 'synap backup --cluster' reads.");
+
+    public static final CommandRoute ERASURE_ROUTE = CommandRoute.post("/api/v1/erasures")
+            .withSummary("Remove all deleted data from the disks of this server or its cluster, which ends the undo"
+                    + " window; answered when every member is done, or 202 with Prefer: respond-async.")
+            .returns(
+                    OPERATION_RESULT,
+                    optional(
+                            array("servers", STRING, "The servers whose data directories are erased."),
+                            array("remaining", REMAINING_COPY, "The known places that can still hold deleted data.")));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
@@ -378,6 +394,11 @@ public final class ServerCommandDescriptors {
             .flagged(READONLY)
             .with(CommandTrait.ON_LEADER)
             .route(CLUSTER_BACKUP_ROUTE);
+
+    static final CommandSpec ERASE = httpOnlyCommand(
+                    Permission.ADMIN, "server.erase", "Removes all deleted data from the disks.")
+            .with(CommandTrait.RESPONDS_ASYNC)
+            .route(ERASURE_ROUTE);
 
     private ServerCommandDescriptors() {}
 

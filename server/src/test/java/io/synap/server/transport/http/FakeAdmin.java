@@ -3,6 +3,7 @@ package io.synap.server.transport.http;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.backup.BackupCoordinator;
+import io.synap.server.cluster.erasure.ErasureReport;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.promotion.ReplicaPromotion;
 import io.synap.server.cluster.replica.ReplicationAdmin;
@@ -65,6 +66,11 @@ final class FakeAdmin implements ServerAdmin {
     @Override
     public <T> CompletionStage<T> sendClusterBackup(Function<BackupCoordinator.Writer, T> transport) {
         throw new SynapException(ErrorCode.NOT_SUPPORTED);
+    }
+
+    @Override
+    public CompletionStage<ErasureReport> erase(OperationRequester requester) {
+        return CompletableFuture.completedFuture(new ErasureReport(List.of("fake"), List.of()));
     }
 
     @Override

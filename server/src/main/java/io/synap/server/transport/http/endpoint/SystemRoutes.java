@@ -2,6 +2,7 @@ package io.synap.server.transport.http.endpoint;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.erasure.ErasureReport;
 import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.security.AuditLog;
@@ -16,10 +17,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the console, health checks, metrics, snapshots and backups. Confined to one event loop. */
+/** Serves the console, health checks, metrics, snapshots, backups and erasures. Confined to one event loop. */
 public final class SystemRoutes {
     private static final String SERVICE = "synap";
     private static final String RESPOND_ASYNC = "respond-async";
@@ -44,6 +46,7 @@ public final class SystemRoutes {
                 .add(ServerCommandDescriptors.SNAPSHOT_ROUTE, this::snapshot)
                 .add(ServerCommandDescriptors.BACKUP_ROUTE, this::backup)
                 .add(ServerCommandDescriptors.CLUSTER_BACKUP_ROUTE, this::sendClusterBackup)
+                .add(ServerCommandDescriptors.ERASURE_ROUTE, this::erase)
                 .add(ServerCommandDescriptors.PROFILE_ROUTE, ProfilerRoute::record);
     }
 
@@ -117,22 +120,42 @@ public final class SystemRoutes {
         });
     }
 
-    /**
-     * Executes a long operation. The response is sent when it ends, or immediately with {@code Prefer: respond-async}.
-     */
+    private void erase(HttpServerExchange exchange) {
+        audit.record("erasure.requested", exchange.identity().user(), exchange.clientAddress(), Map.of());
+        runLongOperation(exchange, null, admin::erase, (ErasureReport report, JsonResultEncoder out) -> {
+            out.name("message").text(report.describe());
+            report.fields().forEach((name, value) -> out.name(name).any(value));
+        });
+    }
+
+    /** As the other overload, for an operation whose result is a message. */
     private static void runLongOperation(
             HttpServerExchange exchange,
             @Nullable String name,
             Function<OperationRequester, CompletionStage<String>> operation) {
+        runLongOperation(
+                exchange, name, operation, (report, out) -> out.name("message").text(report));
+    }
+
+    /**
+     * Executes a long operation. The response is sent when it ends, or immediately with {@code Prefer: respond-async}.
+     */
+    private static <T> void runLongOperation(
+            HttpServerExchange exchange,
+            @Nullable String name,
+            Function<OperationRequester, CompletionStage<T>> operation,
+            BiConsumer<T, JsonResultEncoder> resultFields) {
         OperationRequester requester = exchange.requester();
         if (!prefersAsync(exchange)) {
             exchange.await(operation.apply(requester), report -> {
-                beginSuccess(exchange, name).name("message").text(report).endObject();
+                JsonResultEncoder out = beginSuccess(exchange, name);
+                resultFields.accept(report, out);
+                out.endObject();
             });
             return;
         }
         OperationRequester requesterWithId = requester.withDefaultRequestId(exchange.requestId());
-        CompletableFuture<String> running = operation.apply(requesterWithId).toCompletableFuture();
+        CompletableFuture<T> running = operation.apply(requesterWithId).toCompletableFuture();
         // An immediate failure is reported as an error instead of 202.
         if (running.isCompletedExceptionally()) {
             exchange.await(running, report -> {});
