@@ -82,8 +82,8 @@ public final class ServerCliCommands {
                     if (!ConfirmationPrompt.isConfirmed(run, "Erase all deleted data from the disks?")) {
                         return ExitCodes.NEGATIVE;
                     }
-                    Value result = CliHttpClient.json(run, "POST", "/api/v1/erasures", run.deadlineOr(ERASURE_DEADLINE));
-                    // The message has several lines.
+                    Value result =
+                            CliHttpClient.json(run, "POST", "/api/v1/erasures", run.deadlineOr(ERASURE_DEADLINE));
                     run.output().value(result, result.get("message").text());
                     return ExitCodes.OK;
                 });

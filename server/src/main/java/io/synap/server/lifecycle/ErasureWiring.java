@@ -14,7 +14,6 @@ import io.synap.server.core.security.OperationRequester;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.lifecycle.extension.ExtensionHost;
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +42,11 @@ final class ErasureWiring implements AutoCloseable {
                 : new ErasureCoordinator(
                         storage.node(),
                         new LocalErasure(
+                                config,
                                 storage.node(),
                                 persistence,
                                 replication,
-                                () -> extensions.eraseSearchIndex(persistence.directory()),
-                                List.of(persistence.directory().resolve(AdminOperations.BACKUP_FOLDER))));
+                                () -> extensions.eraseSearchIndex(persistence.directory())));
     }
 
     /** Starts an erasure, and notifies the requester of its result. */

@@ -4,6 +4,7 @@ import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.scheduler.ClusterScheduler;
+import io.synap.server.cluster.backup.BackupScheduler;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.membership.ClockCorrectionStore;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
@@ -88,6 +89,7 @@ public final class SynapServer {
     private final ExpirySweeper expirySweeper;
     private final DeadLetterLimitUpgrade deadLetterLimits;
     private final JobMigration jobMigration;
+    private final Optional<BackupScheduler> backups;
     private final MemoryPrefaulter prefaulter;
     private final ChangeFeed changeFeed;
     private final Vertx vertx;
@@ -176,6 +178,7 @@ public final class SynapServer {
                 config.expiry().batch());
         this.deadLetterLimits = new DeadLetterLimitUpgrade(storage.node());
         this.jobMigration = new JobMigration(storage.node(), config.jobs());
+        this.backups = BackupWiring.scheduler(config, storage, grid);
         this.prefaulter = new MemoryPrefaulter(storage.node());
     }
 
@@ -251,6 +254,7 @@ public final class SynapServer {
             server.startComponents(rules, followsFullSync);
             server.deadLetterLimits.start();
             server.jobMigration.start();
+            server.backups.ifPresent(BackupScheduler::start);
             return server;
         } catch (Throwable e) {
             server.close();
@@ -306,13 +310,11 @@ public final class SynapServer {
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
         AdminOperations operations = new AdminOperations(
-                storage, expirySweeper, rooms.completions(), stopRequested::countDown, liveSettings);
+                storage, expirySweeper, backups, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), tls.outbound(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);
-        replication = replicationService;
-        telemetry.add(new ReplicationMetrics(replicationService));
-        erasure = new ErasureWiring(config, storage, replicationService, extensions.host(), rooms.completions());
+        ErasureWiring erasureWiring = createErasure(replicationService);
         RespCommandServices respServices = new RespWiring(
                         liveSettings, operations, commandMetrics, authenticator, replicationService)
                 .commandServices(config, storage.node(), pubSub);
@@ -325,7 +327,7 @@ public final class SynapServer {
                 config,
                 storage,
                 operations,
-                erasure,
+                erasureWiring,
                 telemetry,
                 commandMetrics,
                 changeFeed,
@@ -374,7 +376,7 @@ public final class SynapServer {
     }
 
     private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {
-        return ReplicationWiring.create(
+        ReplicationService service = ReplicationWiring.create(
                 config,
                 platform,
                 liveSettings,
@@ -383,6 +385,15 @@ public final class SynapServer {
                 tls.peers(),
                 this::clientPorts,
                 this::requestRestart);
+        replication = service;
+        telemetry.add(new ReplicationMetrics(service));
+        return service;
+    }
+
+    private ErasureWiring createErasure(ReplicationService service) {
+        ErasureWiring wiring = new ErasureWiring(config, storage, service, extensions.host(), rooms.completions());
+        erasure = wiring;
+        return wiring;
     }
 
     private ReplicaPromotion createPromotion(ReplicationService service, AccountAuthenticator accounts) {
@@ -471,6 +482,7 @@ public final class SynapServer {
                 storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ExtensionMetricSource(extensions.metrics()));
         grid.addMetrics(telemetry);
+        backups.ifPresent(telemetry::add);
         telemetry.add(tls);
         telemetry.add(tracing);
     }
@@ -641,6 +653,7 @@ public final class SynapServer {
             // A running script must finish first, because it needs its event loop and, in a cluster, the leadership.
             resp.finishScript();
         }
+        backups.ifPresent(BackupScheduler::close);
         performance.stopCharts();
         extensions.close();
         if (erasure != null) {

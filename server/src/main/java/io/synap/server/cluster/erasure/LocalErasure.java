@@ -6,9 +6,11 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.erasure.DataDirectoryEraser;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.replica.ReplicaRegistry;
+import io.synap.server.cluster.backup.LocalBackups;
 import io.synap.server.cluster.erasure.ErasureReport.Copy;
 import io.synap.server.cluster.erasure.ErasureReport.Kind;
 import io.synap.server.cluster.replica.ReplicationService;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.LiveStateEraser;
 import io.synap.server.core.node.ReplicationRole;
@@ -44,25 +46,24 @@ public final class LocalErasure {
 
     private static final String RAFT_FOLDER = "consensus";
 
+    private final SynapConfig config;
     private final DataNode node;
     private final NodePersistence persistence;
     private final ReplicationService replication;
     private final Step searchIndex;
-    private final List<Path> backupFolders;
     private final ReentrantLock filesLock = new ReentrantLock();
 
-    /** @param backupFolders the folders whose subfolders are backups of this server */
     public LocalErasure(
+            SynapConfig config,
             DataNode node,
             NodePersistence persistence,
             ReplicationService replication,
-            Step searchIndex,
-            List<Path> backupFolders) {
+            Step searchIndex) {
+        this.config = config;
         this.node = node;
         this.persistence = persistence;
         this.replication = replication;
         this.searchIndex = searchIndex;
-        this.backupFolders = backupFolders;
     }
 
     /** Erases a server outside a cluster. A replica's state changes only through its primary. */
@@ -118,8 +119,8 @@ public final class LocalErasure {
 
     private List<Copy> copies(String server) throws IOException {
         List<Copy> copies = new ArrayList<>();
-        for (Path folder : backupFolders) {
-            subfolders(folder).forEach(backup -> copies.add(new Copy(Kind.BACKUP, server, backup.toString())));
+        for (Path backup : LocalBackups.list(config)) {
+            copies.add(new Copy(Kind.BACKUP, server, backup.toAbsolutePath().toString()));
         }
         for (Path folder : subfolders(persistence.directory())) {
             String name = String.valueOf(folder.getFileName());
@@ -136,9 +137,6 @@ public final class LocalErasure {
     }
 
     private static List<Path> subfolders(Path folder) throws IOException {
-        if (!Files.isDirectory(folder)) {
-            return List.of();
-        }
         try (Stream<Path> entries = Files.list(folder.toAbsolutePath())) {
             return entries.filter(Files::isDirectory).sorted().toList();
         }
