@@ -328,6 +328,13 @@ final class ClientCommandsTest {
     }
 
     @Test
+    void eraseSaysThatItEndsTheUndoWindowAndNeedsAConfirmation() {
+        assertThat(synap.printed("erase", "")).contains("ends the undo window", "use --yes", "exit 2");
+        assertThat(synap.printed("erase --yes", ""))
+                .contains("ends the undo window", "Deleted data is erased from 1 server");
+    }
+
+    @Test
     void cliConfigGetPrintsTheValueWrittenByConfigSet() {
         expect("""
             $ config set slowlog-log-slower-than 0
