@@ -19,6 +19,7 @@ public record SynapConfig(
         MemoryConfig memory,
         PersistenceConfig persistence,
         BackupConfig backup,
+        UndoConfig undo,
         LimitsConfig limits,
         ScriptsConfig scripts,
         PubSubConfig pubsub,
