@@ -53,6 +53,7 @@ class SettingsTest {
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
                                 new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000, 0)),
                         new BackupConfig("", 86_400, 7),
+                        new UndoConfig(86_400, OptionalLong.empty()),
                         defaultLimits(),
                         new ScriptsConfig(30_000, 2000, 64 << 20, true),
                         new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
