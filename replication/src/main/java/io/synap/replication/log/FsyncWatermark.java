@@ -55,7 +55,9 @@ final class FsyncWatermark {
         }
         long startNanos = System.nanoTime();
         long written = ring.consumed();
-        if (written == position) {
+        // A requested roll writes only a start record. The former segment can be trimmed once that is durable.
+        if (written == position
+                && chain.writtenPosition().segment() == chain.syncedPosition().segment()) {
             syncedAtNanos = startNanos;
             return 0;
         }

@@ -83,7 +83,7 @@ final class ClusterErasureTest {
             Eventually.until(() -> cluster.request(leader, "GET", "/cluster", "")
                     .join()
                     .body()
-                    .contains("\"reachable\":false"));
+                    .contains("\"answers\":false"));
 
             assertThat(marked.send("POST", "/erasures", "").body())
                     .contains("CLUSTER_REFUSED", stopped + " is unreachable");
