@@ -151,7 +151,29 @@ final class ErasureTest {
     }
 
     @Test
-    void completionEventReportsTheResult() throws Exception {
+    void roomWhoseDeadLettersKeepATrimmedEventIsNamedUntilTheyAreDeleted() throws Exception {
+        List<String> event = List.of(MarkedData.EVENT);
+        try (TestServer server = start("data")) {
+            MarkedData marked = new MarkedData(server);
+            marked.succeed("PUT", "/streams/room", "{'retention':{'count':1}}");
+            marked.call("stream.group_create", "{'room':'room','group':'g','from':'first'}");
+            marked.call("stream.publish", "{'room':'room','event':'e','data':'" + MarkedData.EVENT + "'}");
+            marked.call("stream.receive", "{'room':'room','group':'g','consumer':'c','limit':1}");
+            marked.call("stream.reject", "{'room':'room','group':'g','receipts':['0'],'error':'why'}");
+            marked.call("stream.publish", "{'room':'room','event':'e','data':'later'}");
+
+            assertThat(marked.erase()).contains("dead letters of the room room");
+            assertThat(StoredText.find(folder, event)).isNotEmpty();
+
+            marked.call("stream.group_delete", "{'room':'room','group':'g'}");
+
+            assertThat(marked.erase()).contains("\"remaining\":[]");
+            assertThat(StoredText.find(folder, event)).isEmpty();
+        }
+    }
+
+    @Test
+    void erasureHasACompletionEventAndAnAuditEvent() throws Exception {
         try (TestServer server = start("data")) {
             var accepted = TestHttpClient.sendOnce(server.request("/api/v1/erasures")
                     .headers("X-Request-Id", "q1", "Prefer", "respond-async")
@@ -161,6 +183,7 @@ final class ErasureTest {
             Eventually.until(() -> server.ask("GET /api/v1/streams/request_q1/events")
                     .toString()
                     .contains("erasure.completed"));
+            Eventually.until(() -> server.ask("GET /api/v1/audit").toString().contains("erasure.requested"));
         }
     }
 }

@@ -20,7 +20,7 @@ final class AuditCatalogueTest {
     private static final List<String> EXEMPT = Stream.of(
                     // The handler records an event of its own.
                     "apikey.remove user.create user.change user.remove role.set role.remove replay.delete",
-                    "logs.revoke_share benchmark.start",
+                    "logs.revoke_share benchmark.start server.erase",
                     // Applications change single items, or end their own work, all the time.
                     "queue.remove queue.redrivestop stream.xdel stream.redrive_stop group.leave hash.del key.restore key.sort",
                     "connection.reset logs.undo_correction logs.undo_split logs.knowledge.undo_vote",
