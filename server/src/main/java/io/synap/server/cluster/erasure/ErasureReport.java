@@ -1,6 +1,7 @@
 package io.synap.server.cluster.erasure;
 
 import io.synap.protocol.text.Plural;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,11 +28,6 @@ public record ErasureReport(List<String> servers, List<Copy> remaining) {
             this.subject = subject;
             this.remedy = remedy;
         }
-
-        /** The name in replies. */
-        public String jsonName() {
-            return name().toLowerCase(Locale.ROOT);
-        }
     }
 
     /**
@@ -56,12 +52,17 @@ public record ErasureReport(List<String> servers, List<Copy> remaining) {
 
     /** Returns the fields of the reply and of the completion event. */
     public Map<String, Object> fields() {
-        return Map.of(
-                "servers",
-                servers,
-                "remaining",
-                remaining.stream()
-                        .map(copy -> Map.of("kind", copy.kind.jsonName(), "server", copy.server, "name", copy.name))
-                        .toList());
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("servers", servers);
+        fields.put("remaining", remaining.stream().map(ErasureReport::fieldsOf).toList());
+        return fields;
+    }
+
+    private static Map<String, String> fieldsOf(Copy copy) {
+        Map<String, String> fields = new LinkedHashMap<>();
+        fields.put("kind", copy.kind.name().toLowerCase(Locale.ROOT));
+        fields.put("server", copy.server);
+        fields.put("name", copy.name);
+        return fields;
     }
 }
