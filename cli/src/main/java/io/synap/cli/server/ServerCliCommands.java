@@ -22,6 +22,8 @@ import java.util.regex.Pattern;
 public final class ServerCliCommands {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(30);
     private static final Duration ERASURE_DEADLINE = Duration.ofHours(24);
+    private static final String ERASURE_WARNING =
+            "This ends the undo window: no server can be restored to an earlier time afterwards.";
     private static final List<String> CLIENT_COLUMNS = List.of("id", "protocol", "addr", "name", "age", "idle");
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][\\w:]*)(?:\\{(.*)\\})? (\\S+)");
 
@@ -77,8 +79,7 @@ public final class ServerCliCommands {
         return new CliCommand("erase", "Remove all deleted data from the disks. This ends the undo window.")
                 .with(ConfirmationPrompt.YES)
                 .runs(run -> {
-                    run.output()
-                            .note("This ends the undo window: no server can be restored to an earlier time afterwards.");
+                    run.output().note(ERASURE_WARNING);
                     if (!ConfirmationPrompt.isConfirmed(run, "Erase all deleted data from the disks?")) {
                         return ExitCodes.NEGATIVE;
                     }

@@ -46,7 +46,8 @@ public final class ErasureCoordinator implements AutoCloseable {
     }
 
     /** Lets a member or spare take part in the erasures of its cluster. Called before it handles RPCs. */
-    public void connect(ShardGroupRpcClient client, RaftGroupClient raftClient, String self, LocalErasure.Step raftLog) {
+    public void connect(
+            ShardGroupRpcClient client, RaftGroupClient raftClient, String self, LocalErasure.Step raftLog) {
         new GroupErasure(client, raftClient, self, local, tasks).registerHandlers();
         new MemberErasure(client, self, local, raftLog).watch(tasks);
         rpcClient = client;

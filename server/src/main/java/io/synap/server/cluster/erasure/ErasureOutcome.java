@@ -37,7 +37,8 @@ record ErasureOutcome(List<String> servers, List<String> replicaNames, List<Copy
         return new ErasureReport(
                 servers,
                 copies.stream()
-                        .filter(copy -> copy.kind() != ErasureReport.Kind.REPLICA || !replicaNames.contains(copy.name()))
+                        .filter(copy ->
+                                copy.kind() != ErasureReport.Kind.REPLICA || !replicaNames.contains(copy.name()))
                         .toList());
     }
 }

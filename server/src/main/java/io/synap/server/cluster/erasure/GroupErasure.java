@@ -179,10 +179,9 @@ final class GroupErasure {
         servers.putAll(servers());
         List<ErasureOutcome> outcomes = new ArrayList<>(List.of(ErasureOutcome.ofCopies(copies)));
         for (String name : servers.keySet()) {
-            outcomes.add(run.outcomes()
-                    .getOrDefault(
-                            name,
-                            ErasureOutcome.blocked(label(name), "it has stopped, lags behind, or has joined meanwhile")));
+            ErasureOutcome silent =
+                    ErasureOutcome.blocked(label(name), "it has stopped, lags behind, or has joined meanwhile");
+            outcomes.add(run.outcomes().getOrDefault(name, silent));
         }
         return ErasureOutcome.merge(outcomes);
     }

@@ -54,8 +54,8 @@ final class MemberErasure {
         if (!report(run, Optional.empty())) {
             return;
         }
-        try (Task _ =
-                node.scheduler().repeat("synap-erase-heartbeat", HEARTBEAT_INTERVAL, () -> report(run, Optional.empty()))) {
+        try (Task _ = node.scheduler()
+                .repeat("synap-erase-heartbeat", HEARTBEAT_INTERVAL, () -> report(run, Optional.empty()))) {
             var _ = report(run, Optional.of(local.eraseFiles(label(rpcClient, self), raftLog)));
         }
     }

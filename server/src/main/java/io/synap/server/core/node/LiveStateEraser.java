@@ -79,11 +79,10 @@ public final class LiveStateEraser {
                 () -> reseal(index, removedBefore),
                 "a history file of shard " + index + " cannot be rewritten, because it is damaged or a disk is full");
 
-        boolean[] isForgotten = {false};
-        repeatWhile(
-                () -> !isForgotten[0],
-                () -> isForgotten[0] = sealer.withLockedShard(index, access, this::forgetCachedValues) > 0,
-                "shard " + index + " is busy");
+        Deadline deadline = node.scheduler().deadline(patience);
+        while (!runInBatch(() -> sealer.withLockedShard(index, access, this::forgetCachedValues) > 0)) {
+            pause(deadline, "shard " + index + " is busy");
+        }
     }
 
     /** @param step logs operations, and returns whether it has made progress */
@@ -93,12 +92,17 @@ public final class LiveStateEraser {
         while (hasWork.getAsBoolean()) {
             if (runInBatch(step)) {
                 deadline = node.scheduler().deadline(patience);
-            } else if (deadline.isExpired()) {
-                throw new IOException(obstacle);
             } else {
-                node.scheduler().sleep(POLL_INTERVAL);
+                pause(deadline, obstacle);
             }
         }
+    }
+
+    private void pause(Deadline deadline, String obstacle) throws IOException, InterruptedException {
+        if (deadline.isExpired()) {
+            throw new IOException(obstacle);
+        }
+        node.scheduler().sleep(POLL_INTERVAL);
     }
 
     private boolean runInBatch(BooleanSupplier step) throws InterruptedException {

@@ -130,7 +130,12 @@ final class MarkedData {
 
     void assertOtherDataIsIntact() throws IOException, InterruptedException {
         for (String read : List.of(
-                "GET replaced", "HGET hash a", "LINDEX list 0", "SMEMBERS set", "ZRANGE ranks 0 0", "XRANGE room - +")) {
+                "GET replaced",
+                "HGET hash a",
+                "LINDEX list 0",
+                "SMEMBERS set",
+                "ZRANGE ranks 0 0",
+                "XRANGE room - +")) {
             assertThat(redis(read)).as(read).contains("kept");
         }
         assertThat(redis("XRANGE sealed - +").split("keptx", -1)).hasSize(SEALED_EVENTS);
