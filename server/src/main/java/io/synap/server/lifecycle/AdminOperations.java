@@ -323,7 +323,7 @@ final class AdminOperations {
         return fields;
     }
 
-    private static <T> CompletableFuture<T> persistenceDisabledFailure() {
+    static <T> CompletableFuture<T> persistenceDisabledFailure() {
         return CompletableFuture.failedFuture(
                 new SynapException(ErrorCode.NOT_SUPPORTED, "nothing is stored on disk: persistence.enabled is false"));
     }

@@ -116,6 +116,8 @@ public final class SynapServer {
     private @Nullable AccountAuthenticator accounts;
     private @Nullable ReplicationService replication;
 
+    private @Nullable ErasureWiring erasure;
+
     /** The handle that stops the cluster components; null outside a cluster. */
     private @Nullable AutoCloseable clusterComponents;
 
@@ -312,8 +314,7 @@ public final class SynapServer {
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage, tls.outbound(), telemetry, vertx);
         ReplicationService replicationService = createReplicationService(authenticator);
-        replication = replicationService;
-        telemetry.add(new ReplicationMetrics(replicationService));
+        ErasureWiring erasureWiring = createErasure(replicationService);
         RespCommandServices respServices = new RespWiring(
                         liveSettings, operations, commandMetrics, authenticator, replicationService)
                 .commandServices(config, storage.node(), pubSub);
@@ -326,6 +327,7 @@ public final class SynapServer {
                 config,
                 storage,
                 operations,
+                erasureWiring,
                 telemetry,
                 commandMetrics,
                 changeFeed,
@@ -374,7 +376,7 @@ public final class SynapServer {
     }
 
     private ReplicationService createReplicationService(AccountAuthenticator authenticator) throws IOException {
-        return ReplicationWiring.create(
+        ReplicationService service = ReplicationWiring.create(
                 config,
                 platform,
                 liveSettings,
@@ -383,6 +385,15 @@ public final class SynapServer {
                 tls.peers(),
                 this::clientPorts,
                 this::requestRestart);
+        replication = service;
+        telemetry.add(new ReplicationMetrics(service));
+        return service;
+    }
+
+    private ErasureWiring createErasure(ReplicationService service) {
+        ErasureWiring wiring = new ErasureWiring(config, storage, service, extensions.host(), rooms.completions());
+        erasure = wiring;
+        return wiring;
     }
 
     private ReplicaPromotion createPromotion(ReplicationService service, AccountAuthenticator accounts) {
@@ -436,6 +447,7 @@ public final class SynapServer {
                 rooms.completions(),
                 settings,
                 libraries,
+                Objects.requireNonNull(erasure),
                 grid());
         clusterComponents = platform.joinStrategy()
                 .join(
@@ -644,6 +656,9 @@ public final class SynapServer {
         backups.ifPresent(BackupScheduler::close);
         performance.stopCharts();
         extensions.close();
+        if (erasure != null) {
+            erasure.close();
+        }
         if (replication != null) {
             replication.closePrimaryLinkAndRepair();
         }
