@@ -19,6 +19,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
@@ -95,6 +96,16 @@ final class JobCommandContext {
 
     boolean isInSession(CommandCall call) {
         return !call.isTransactionStep() && executor.currentReply().session() != null;
+    }
+
+    /** Whether the locked shard of a type has recorded an earlier attempt of the request in its session. */
+    boolean hasRecordedAttempt(CommandCall call, String type) {
+        IdempotencySequencer session =
+                call.isTransactionStep() ? null : executor.currentReply().session();
+        return session != null
+                && access.shard(queues.shardOf(type))
+                        .sessions()
+                        .hasResult(session.sessionId(), session.requestNumber());
     }
 
     boolean allows(CommandCall call, Permission permission, String type) {
@@ -183,8 +194,8 @@ final class JobCommandContext {
      */
     JobWaiters.Share admitWait(CommandCall call, String type, String fairnessKey, int payloadBytes) {
         // The request retains its payload as text and as a tree.
-        JobWaiters.Share share =
-                new JobWaiters.Share(type, call.identity().user() + '\n' + fairnessKey, WAIT_BYTES + 2L * payloadBytes);
+        JobWaiters.Share share = new JobWaiters.Share(
+                type, call.identity().user() + '\n' + fairnessKey, WAIT_BYTES + 2L * payloadBytes);
         waiters.ensureCapacity(share);
         return share;
     }

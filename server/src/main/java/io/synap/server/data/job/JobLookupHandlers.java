@@ -16,7 +16,6 @@ import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code jobs.get_run} and {@code jobs.cancel}, which find a job by its id. Confined to one event loop. */
@@ -41,6 +40,9 @@ final class JobLookupHandlers {
                 : JobStorageNames.typeOfId(id);
         context.runWithLockedShard(shardOf(type), () -> {
             FoundJob job = findVisible(call, type, id, Permission.READ);
+            if (job == null) {
+                throw notFound(id);
+            }
             boolean hasMessage = !QueueMessageBlock.isOutcome(job.block());
             Bytes payload = showsPayload && hasMessage ? JobMessageEncoder.payloadOf(job.block()) : Bytes.EMPTY;
             JobRun run = JobRunReader.readWithReason(context.access, job.type(), job.queue(), job.block());
@@ -79,26 +81,46 @@ final class JobLookupHandlers {
         context.ensureLogCapacity(0);
         context.runWithLockedShard(shardOf(type), () -> {
             FoundJob job = findVisible(call, type, id, Permission.WRITE);
-            context.authorizeHandler(call, job.type(), JobHandler.of(job.queue()));
-            context.holdReplyUntilOnDisk(job.type());
-            JobRun run = JobRunReader.read(job.type(), job.queue(), job.block());
-            if (!run.status().hasEnded()) {
-                OperationOutcome outcome = remove(call, job, id);
-                run = outcome.deduplicated()
-                        ? readFirstAttempt(run, outcome)
-                        : run.ended(JobStatus.CANCELLED, JobRun.CANCELLED_ERROR, context.access.now());
-            } else if (context.isInSession(call)) {
-                OperationOutcome outcome = removeNothing(run);
-                run = outcome.deduplicated() ? readFirstAttempt(run, outcome) : run;
-            }
+            JobRun run = job == null ? replayCancel(call, type, id) : cancel(call, job, id);
+            context.holdReplyUntilOnDisk(run.type());
             ResultEncoder out = call.out().beginObject();
-            if (context.allows(call, Permission.READ, job.type())) {
+            if (context.allows(call, Permission.READ, run.type())) {
                 context.writer.write(out, run);
             } else {
                 JobRunWriter.writeNames(out, run);
             }
             out.endObject();
         });
+    }
+
+    private JobRun cancel(CommandCall call, FoundJob job, String id) {
+        context.authorizeHandler(call, job.type(), JobHandler.of(job.queue()));
+        JobRun run = JobRunReader.read(job.type(), job.queue(), job.block());
+        if (!run.status().hasEnded()) {
+            OperationOutcome outcome = remove(call, job, id);
+            return outcome.deduplicated()
+                    ? readFirstAttempt(run, outcome)
+                    : run.ended(JobStatus.CANCELLED, JobRun.CANCELLED_ERROR, context.access.now());
+        }
+        if (!context.isInSession(call)) {
+            return run;
+        }
+        OperationOutcome outcome = removeNothing(run);
+        return outcome.deduplicated() ? readFirstAttempt(run, outcome) : run;
+    }
+
+    /**
+     * Answers the retry of a cancel whose job has left the history since the first attempt.
+     *
+     * @throws SynapException JOB_NOT_FOUND if the request is no such retry
+     */
+    private JobRun replayCancel(CommandCall call, @Nullable String type, String id) {
+        if (type == null || !isVisible(call, type, Permission.WRITE) || !context.hasRecordedAttempt(call, type)) {
+            throw notFound(id);
+        }
+        call.accessFilter().require(context.queues.nameOf(type));
+        JobRun evicted = JobRun.withoutOutcome(id, type, 0, JobStatus.UNKNOWN);
+        return readFirstAttempt(evicted, removeNothing(evicted));
     }
 
     /** Removes the job's message. If that waits behind a running message with the same id, both are cancelled. */
@@ -128,9 +150,9 @@ final class JobLookupHandlers {
     /** Returns the run that an earlier attempt of the cancel has found, which can be older than the newest of its id. */
     private JobRun readFirstAttempt(JobRun newest, OperationOutcome recorded) {
         long messageId = recorded.count() == 0 ? 0 : recorded.itemNumber(0);
-        Queue queue = Objects.requireNonNull(context.findQueue(newest.type()));
-        long block = JobQueues.findByMessageId(queue, messageId);
-        if (block != 0) {
+        Queue queue = context.findQueue(newest.type());
+        long block = queue == null ? 0 : JobQueues.findByMessageId(queue, messageId);
+        if (queue != null && block != 0) {
             return JobRunReader.read(newest.type(), queue, block);
         }
         if (recorded.done()) {
@@ -146,23 +168,26 @@ final class JobLookupHandlers {
     }
 
     /**
-     * Finds a job, and authorizes its queue. A caller with neither READ nor the required permission gets JOB_NOT_FOUND,
-     * which hides its existence.
+     * Finds a job, and authorizes its queue. Returns null also for a caller with neither READ nor the required
+     * permission, which hides the job's existence.
      *
      * @param type null if the id has none
      */
-    private FoundJob findVisible(CommandCall call, @Nullable String type, String id, Permission permission) {
+    private @Nullable FoundJob findVisible(CommandCall call, @Nullable String type, String id, Permission permission) {
         FoundJob job = null;
         if (id.length() <= QueueMessageExtension.KEY_BYTES_MAX) {
             job = type == null ? probe(call, id, permission) : findIfVisible(call, type, id, permission);
         }
-        if (job == null) {
-            throw new SynapException(
-                    ErrorCode.JOB_NOT_FOUND,
-                    "the history has no job '" + TextTruncation.abridge(id, SHOWN_ID_CHARS_MAX) + "'");
+        if (job != null) {
+            call.accessFilter().require(context.queues.nameOf(job.type()));
         }
-        call.accessFilter().require(context.queues.nameOf(job.type()));
         return job;
+    }
+
+    private static SynapException notFound(String id) {
+        return new SynapException(
+                ErrorCode.JOB_NOT_FOUND,
+                "the history has no job '" + TextTruncation.abridge(id, SHOWN_ID_CHARS_MAX) + "'");
     }
 
     private boolean isVisible(CommandCall call, String type, Permission permission) {

@@ -328,6 +328,32 @@ final class JobRunsTest {
     }
 
     @Test
+    void retriedCancelSucceedsAfterItsJobHasLeftTheHistory() {
+        var _ = jobs.run("done", "");
+        var _ = jobs.complete(jobs.receiveReceipt(), 0);
+        var _ = jobs.run("waiting", "");
+        assertThat(cancelInSession(1, "waiting")).isEqualTo("cancelled");
+        assertThat(cancelInSession(2, "done")).isEqualTo("completed");
+        assertThat(cancelInSession(3, "absent")).isEqualTo("JOB_NOT_FOUND");
+
+        evictHistory();
+
+        assertThat(cancelInSession(1, "waiting")).isEqualTo("cancelled");
+        assertThat(cancelInSession(2, "done")).isEqualTo("unknown");
+        assertThat(cancelInSession(3, "absent")).isEqualTo("JOB_NOT_FOUND");
+        assertThat(cancelInSession(4, "waiting")).isEqualTo("JOB_NOT_FOUND");
+
+        var _ = jobs.call("jobs.delete_type", "'type':'$'");
+        assertThat(cancelInSession(1, "waiting")).isEqualTo("cancelled");
+    }
+
+    /** Returns the status of the run, or the code of the error. */
+    private String cancelInSession(int number, String key) {
+        JsonNode response = jobs.response(jobs.sendNumbered(number, "jobs.cancel", "'id':'$:" + key + "'"));
+        return response.at("/payload/status").asText(response.path("code").asText());
+    }
+
+    @Test
     void invalidStartsStoreNothing() {
         for (String fields : List.of(
                 "'replace':true",

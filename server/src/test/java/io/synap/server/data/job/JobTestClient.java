@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.storage.JobStorageNames;
+import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.testkit.JsonWebSocketClient;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,9 +33,19 @@ final class JobTestClient implements AutoCloseable {
 
     /** Sends a command, and returns the id of its request. */
     String send(String command, String fields) {
+        return send("", command, fields);
+    }
+
+    /** Like {@link #send(String, String)}, as the request with this number in the type's idempotency session. */
+    String sendNumbered(int number, String command, String fields) {
+        IdempotencySessionId session = new IdempotencySessionId(1, type.hashCode());
+        return send("'session':'" + session + "','number':" + number + ",", command, fields);
+    }
+
+    private String send(String envelope, String command, String fields) {
         String id = "r" + ++requestCount;
-        socket.sendMessage("{'request_id':'" + id + "','generated_id':true,'command':'" + command + "','payload':{"
-                + fields.replace("$", type) + "}}");
+        socket.sendMessage("{" + envelope + "'request_id':'" + id + "','generated_id':true,'command':'" + command
+                + "','payload':{" + fields.replace("$", type) + "}}");
         return id;
     }
 
