@@ -27,11 +27,15 @@ export interface JobTypeSettings extends DeliveryLimits {
   concurrency?: number;
 }
 
-export interface JobType extends JobTypeSettings {
+/** A job type in a list. It has no statistics and no limits while its shard group is unavailable. */
+export interface ListedJobType extends JobTypeSettings, Partial<JobTypeStats> {
   type: string;
   handler: 'worker' | 'webhook' | 'builtin';
   /** The queue of the type, which has its dead letters. */
   queue: string;
+}
+
+export interface JobTypeStats {
   paused: boolean;
   waiting: number;
   running: number;
@@ -39,6 +43,8 @@ export interface JobType extends JobTypeSettings {
   deadLetters: number;
   workersConnected: number;
 }
+
+export type JobType = ListedJobType & JobTypeStats;
 
 export interface JobOrigin {
   correlationId?: string;
@@ -198,7 +204,7 @@ export class Jobs {
     await this.#ask('delete_type', { type }, call);
   }
 
-  listTypes(filter: JobFilter = {}, call?: CommandOptions): AsyncGenerator<JobType> {
+  listTypes(filter: JobFilter = {}, call?: CommandOptions): AsyncGenerator<ListedJobType> {
     return this.#list('list', filter, call);
   }
 

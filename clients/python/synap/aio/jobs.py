@@ -24,7 +24,10 @@ _REPLY_SECONDS = 1.0
 
 @dataclass(frozen=True, kw_only=True)
 class JobType:
-    """A caller without the permission `read` learns only `type` and `queue`."""
+    """A caller without the permission `read` learns only `type` and `queue`.
+
+    In a list, the statistics and the limits of a type have their defaults while its shard group is unavailable.
+    """
 
     type: str
     handler: str = ""

@@ -16,6 +16,7 @@
   /** The user's own types come first. */
   const ordered = $derived(rows.toSorted((a, b) => Number(a.handler === 'builtin') - Number(b.handler === 'builtin')));
 
+  const isAvailable = ({ waiting }: JobType) => waiting !== undefined;
   const columns: Column<JobType>[] = [
     { title: 'Type', text: (row) => `${row.type} ${limits(row)}`, cell: named },
     {
@@ -51,6 +52,7 @@
 
 {#snippet named(row: JobType)}
   {const { type, handler, paused } = $derived(row)}
+  {#if !isAvailable(row)}<span class="badge bad">shard group unavailable</span>{/if}
   {#if paused}<span class="badge warn">paused</span>{/if}
   <a href={link('jobs', { tab: 'runs', type })}>{type}</a>
   {#if handler !== 'worker'}<span class="badge muted">{handler === 'builtin' ? 'built-in' : handler}</span>{/if}
@@ -61,8 +63,8 @@
 {/snippet}
 {#snippet actions(jobType: JobType)}
   {const { type, handler, description } = $derived(jobType)}
-  <RunJob {type} {description} label="Run now" title="Run now: {type}" />
-  {#if handler !== 'builtin'}
+  {#if isAvailable(jobType)}<RunJob {type} {description} label="Run now" title="Run now: {type}" />{/if}
+  {#if isAvailable(jobType) && handler !== 'builtin'}
     <TypeSettings {jobType} {onchange} />
     <Action label="Delete" title="Delete the type {type}" danger run={() => remove(type)}>
       <p>This deletes its queue with all jobs, and its history.</p>

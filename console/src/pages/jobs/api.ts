@@ -2,19 +2,17 @@ import { call } from '$lib/rest';
 import { link, route } from '$lib/route.svelte';
 import { parseJson, type WaitingReason } from 'synap-client';
 
-export interface JobType extends Record<'waiting' | 'running' | 'completed' | 'dead_letters', number> {
+type Statistic = 'waiting' | 'running' | 'completed' | 'dead_letters' | 'workers_connected';
+type Limit = 'in_flight_max' | 'fairness_in_flight_max' | 'dedup_window_ms' | 'rate_max' | 'rate_period_ms';
+
+/** A type lacks `paused`, its statistics and its limits while its shard group is unavailable. */
+export interface JobType extends Partial<Record<Statistic | Limit, number>> {
   type: string;
   handler: string;
   description?: string;
   queue: string;
-  paused: boolean;
+  paused?: boolean;
   attempts_max: number;
-  in_flight_max: number;
-  fairness_in_flight_max: number;
-  dedup_window_ms: number;
-  rate_max: number;
-  rate_period_ms: number;
-  workers_connected?: number;
 }
 
 export interface Schedule {

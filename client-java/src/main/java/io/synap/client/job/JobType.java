@@ -11,6 +11,7 @@ import java.util.Optional;
 /**
  * A job type, with the settings of {@link JobTypeSettings} and the statistics of its queue. Immutable. A client that may
  * change the type but not read it gets only the name and the queue; the other components are then empty or zero.
+ * In a list, the statistics and the limits of a type are zero while its shard group is unavailable.
  *
  * @param handler {@code worker}, {@code webhook} or {@code builtin}
  * @param queue the queue of the type, which also has its dead letters

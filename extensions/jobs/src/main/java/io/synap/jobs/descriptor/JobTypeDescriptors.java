@@ -73,12 +73,14 @@ public final class JobTypeDescriptors {
             TIMEOUT_MS,
             optional(CONCURRENCY, IN_FLIGHT_MAX, FAIRNESS_IN_FLIGHT_MAX, RATE_MAX, RATE_PERIOD_MS),
             optional(DEDUP_WINDOW_MS, CREATED_MS),
-            PAUSED,
-            integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
-            integer("running", "Jobs that workers have received."),
-            integer("completed", "Jobs that were acknowledged since the queue was created."),
-            integer("dead_letters", "Jobs that were dead-lettered."),
-            optional(integer("workers_connected", "Workers that subscribe, wait in a receive, or hold a job.")));
+            // jobs.list omits these while the shard group of the type is unavailable.
+            optional(
+                    PAUSED,
+                    integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
+                    integer("running", "Jobs that workers have received."),
+                    integer("completed", "Jobs that were acknowledged since the queue was created."),
+                    integer("dead_letters", "Jobs that were dead-lettered."),
+                    integer("workers_connected", "Workers that subscribe, wait in a receive, or hold a job.")));
     private static final FieldSchema JOB_SETTINGS = optional(
             DESCRIPTION,
             URL,
