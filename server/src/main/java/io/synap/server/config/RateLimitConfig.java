@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code rate_limit}: how many requests a client may send. */
-@ConfigSection("Rate limits per client: by API key or user, else by IP address.")
+@ConfigSection("Rate limits per client: by user, with all its API keys and tokens, else by IP address.")
 public record RateLimitConfig(
         @Setting(value = "false", about = "Refuse requests above the limits.")
         boolean enabled,

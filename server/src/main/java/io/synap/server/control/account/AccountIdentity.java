@@ -66,6 +66,7 @@ final class AccountIdentity implements ClientIdentity {
     private final Clock clock;
     private final IssuerClockSkew issuerSkew;
     private final AuditLog audit;
+    private final String quotaOwner;
 
     /** The name of the record that would revoke the token; null for an account, which no backend can disconnect. */
     private final @Nullable String revocationRecord;
@@ -99,6 +100,24 @@ final class AccountIdentity implements ClientIdentity {
                 ? null
                 : TokenRevocation.recordName(token.issuer(), token.subject());
         logoutRecords = token == null ? null : new LogoutRecords(token, directories.get());
+        quotaOwner = quotaOwnerOf(client, directories.get());
+    }
+
+    private static String quotaOwnerOf(Client client, AccountDirectory directory) {
+        TokenClaims token = client.token();
+        if (client.hasAccount()) {
+            return TokenIssuers.ownerOf(client.issuer(), directory);
+        }
+        if (token == null) {
+            return "";
+        }
+        // Only a user itself and administrators can issue a token in that user's name. The signer of any other token
+        // does not know the accounts, so its subject can have the name of one by accident.
+        boolean namesAccount =
+                !TokenIssuers.accountOf(token.issuer()).isEmpty() && directory.user(token.subject()) != null;
+        return namesAccount
+                ? token.subject()
+                : ClientIdentity.endUserQuotaOwner(TokenIssuers.ownerOf(token.issuer(), directory), token.subject());
     }
 
     Client client() {
@@ -158,6 +177,11 @@ final class AccountIdentity implements ClientIdentity {
     @Override
     public String account() {
         return client.issuer().isEmpty() ? client.user() : client.issuer();
+    }
+
+    @Override
+    public String quotaOwner() {
+        return quotaOwner;
     }
 
     @Override

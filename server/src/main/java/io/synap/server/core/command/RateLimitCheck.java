@@ -11,7 +11,7 @@ import io.synap.server.core.security.ConnectionAuthState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the rate limits. Connections with the same API key or user share a limit; connections without an account
+ * Applies the rate limits. All connections of one user share a limit, whatever their credentials; anonymous connections
  * share the limit of their address. Thread-safe.
  */
 public final class RateLimitCheck implements AccessControl.Rule {
@@ -33,8 +33,8 @@ public final class RateLimitCheck implements AccessControl.Rule {
         }
         ClientRateLimiter limiter = authState.rateLimiter();
         if (limiter == null || limiter.isEvicted()) {
-            String account = authState.identity().account();
-            limiter = limiters.of(account.isEmpty() ? "address/" + network(authState.host()) : account);
+            String owner = authState.identity().quotaOwner();
+            limiter = limiters.of(owner.isEmpty() ? "address:" + network(authState.host()) : owner);
             authState.rateLimiter(limiter);
         }
         if (limiter.tryAcquire(limitClass)) {

@@ -59,6 +59,13 @@ final class HookIdentity implements ClientIdentity {
     }
 
     @Override
+    public String quotaOwner() {
+        return user().equals(authenticated.user())
+                ? authenticated.quotaOwner()
+                : ClientIdentity.endUserQuotaOwner(":hook", user());
+    }
+
+    @Override
     public boolean isValid() {
         return !isExpired.getAsBoolean()
                 && (assignedUserPermissions == null ? authenticated.isValid() : !isTokenRevoked());

@@ -41,10 +41,28 @@ public interface ClientIdentity {
     String user();
 
     /**
-     * The account whose requests are counted together for rate limits: an API key, or a user. Empty for a client without one.
+     * Identifies the API key or the login of the client. Together with {@link #user}, it decides which connections may
+     * use the same transaction or request. Limits count by {@link #quotaOwner} instead.
      */
     default String account() {
         return user();
+    }
+
+    /**
+     * The name under which limits count the client, equal on all nodes. The password, the API keys and the tokens of one
+     * user have the same. It is empty for an anonymous client.
+     */
+    default String quotaOwner() {
+        return user();
+    }
+
+    /**
+     * Returns the {@link #quotaOwner} of an application's end user. It differs from that of any account, and of an end
+     * user whom another authority has given the same name.
+     */
+    static String endUserQuotaOwner(String authority, String name) {
+        // No user has a colon in its name, and no authority a line break.
+        return ":" + authority + "\n" + name;
     }
 
     /**

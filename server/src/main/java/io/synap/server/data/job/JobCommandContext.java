@@ -195,7 +195,7 @@ final class JobCommandContext {
     JobWaiters.Share admitWait(CommandCall call, String type, String fairnessKey, int payloadBytes) {
         // The request retains its payload as text and as a tree.
         JobWaiters.Share share = new JobWaiters.Share(
-                type, call.identity().user() + '\n' + fairnessKey, WAIT_BYTES + 2L * payloadBytes);
+                type, call.identity().quotaOwner() + '\n' + fairnessKey, WAIT_BYTES + 2L * payloadBytes);
         waiters.ensureCapacity(share);
         return share;
     }

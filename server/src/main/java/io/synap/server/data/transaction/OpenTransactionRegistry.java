@@ -33,10 +33,14 @@ public final class OpenTransactionRegistry {
     /** The estimated heap overhead of one JSON node, field name or watched key. */
     private static final int NODE_BYTES = 64;
 
-    /** Identifies the client that owns a transaction. */
-    record Owner(String account, String user, String client) {
+    /**
+     * Identifies the client that owns a transaction.
+     *
+     * @param quotaOwner see {@link ClientIdentity#quotaOwner}
+     */
+    record Owner(String account, String user, String quotaOwner, String client) {
         Owner(ClientIdentity identity, String client) {
-            this(identity.account(), identity.user(), client);
+            this(identity.account(), identity.user(), identity.quotaOwner(), client);
         }
     }
 
@@ -194,7 +198,7 @@ public final class OpenTransactionRegistry {
             return transaction;
         }
         if (transactions.size() >= OPEN_MAX
-                || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAccountAtLimit(owner.account()))) {
+                || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAccountAtLimit(owner.quotaOwner()))) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "at most " + OPEN_MAX + " transactions can be open, and " + OPEN_PER_ACCOUNT_MAX
@@ -206,10 +210,10 @@ public final class OpenTransactionRegistry {
         return transaction;
     }
 
-    private boolean isAccountAtLimit(String account) {
-        return !account.isEmpty()
+    private boolean isAccountAtLimit(String quotaOwner) {
+        return !quotaOwner.isEmpty()
                 && transactions.keySet().stream()
-                                .filter(owner -> owner.account().equals(account))
+                                .filter(owner -> owner.quotaOwner().equals(quotaOwner))
                                 .count()
                         >= OPEN_PER_ACCOUNT_MAX;
     }

@@ -71,6 +71,31 @@ class ConnectHookTest {
     }
 
     @Test
+    void connectionThatTheHookAdmitsSharesTheQuotaOfItsToken() throws Exception {
+        BACKEND.on("connect", user, 200, "{}");
+        try (LogServerFixture limited = HookServerFixture.start("rate_limit.enabled=true", "rate_limit.preset=public");
+                JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, limited.port(), "/ws", null)) {
+            String request =
+                    "{\"username\":\"" + user + "\",\"permissions\":[{\"resource\":\"kv:*\",\"actions\":[\"read\"]}]}";
+            String token = limited.post("/auth/tokens", request, "Authorization", "Bearer " + FakeHookBackend.ADMIN_KEY)
+                    .ok()
+                    .path("token")
+                    .asText();
+            assertThat(code(socket.ask("connection.auth", "{'token':'" + token + "'}")))
+                    .isEqualTo("ok");
+            for (int i = 0; i < 50; i++) {
+                assertThat(code(socket.ask("kv.get", "{'key':'k'}"))).isEqualTo("ok");
+            }
+
+            assertThat(BACKEND.calls("connect", user)).hasSize(1);
+            // One request is refilled every nine seconds.
+            assertThat(limited.get("/api/v1/kv/k/exists", "Authorization", "Bearer " + token)
+                            .header("ratelimit"))
+                    .matches("\"default\";r=[45][0-9];.*");
+        }
+    }
+
+    @Test
     void hookRestrictsTokenPermissionsEvenAfterReauthentication() throws Exception {
         BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'kv:mine','actions':['read']}]}");
         try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null)) {

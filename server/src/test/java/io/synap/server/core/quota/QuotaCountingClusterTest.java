@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class QuotaCountingClusterTest {
     private static final String ELSEWHERE = "elsewhere";
+    private static final String GRANTS = "'permissions':[{'resource':'kv:*','actions':['read','write']}]";
     private static final int REQUESTS = 10;
     private static final Map<String, Map<Long, Integer>> SPENT_BY_NODE = new ConcurrentHashMap<>();
 
@@ -73,10 +74,11 @@ class QuotaCountingClusterTest {
     }
 
     private static String newKey() {
-        String created = cluster.call(
-                        cluster.leader(),
-                        "apikey.create",
-                        "{'name':'counted','permissions':[{'resource':'kv:*','actions':['read','write']}]}")
+        return newKey(GRANTS);
+    }
+
+    private static String newKey(String fields) {
+        String created = cluster.call(cluster.leader(), "apikey.create", "{'name':'counted'," + fields + "}")
                 .path("key")
                 .path("key")
                 .asText();
@@ -102,7 +104,7 @@ class QuotaCountingClusterTest {
                 .accounts()
                 .verifyAuth("", credential, "127.0.0.1")
                 .join()
-                .account();
+                .quotaOwner();
     }
 
     private static long id(String credential) {
@@ -178,6 +180,19 @@ class QuotaCountingClusterTest {
         }
         int selects = 1;
         assertThat(reportedTokens()).isEqualTo(selects + REQUESTS);
+    }
+
+    @Test
+    void keysOfOneUserAreChargedToOneQuotaOnAllNodesOfAllGroups() throws IOException {
+        var _ = cluster.call(cluster.leader(), "user.create", "{'username':'ann'," + GRANTS + "}");
+        for (TestServer node : nodes()) {
+            key = newKey("'username':'ann'");
+            try (RespClient redis = new RespClient(node.respPort())) {
+                assertThat(redis.call("AUTH", key)).isEqualTo("OK");
+                assertThat(redis.call("TIME")).isNotNull();
+            }
+        }
+        assertThat(reportedTokens()).isEqualTo(nodes().size());
     }
 
     @Test

@@ -8,6 +8,9 @@ import io.synap.client.SynapClient;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.control.account.AccountFixture;
+import io.synap.server.control.account.AccountWriter;
+import io.synap.server.control.account.AccountWriter.NewKey;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -15,11 +18,14 @@ import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rate limiting with the {@code public} preset: 100 requests in 15 minutes per address. */
 final class RequestLimitTest {
@@ -70,6 +76,60 @@ final class RequestLimitTest {
             try (SynapClient inProcess = SynapClient.over(server.transport(), new ClientOptions())) {
                 assertThat(inProcess.kv().get("k")).succeedsWithin(Duration.ofSeconds(10));
             }
+        }
+    }
+
+    @Test
+    void anonymousClientsAtDifferentAddressesHaveSeparateQuotas(@TempDir Path folder) throws Exception {
+        Path key = Files.writeString(folder.resolve("key"), "the-key-of-the-administrator");
+        try (TestServer server = start(
+                "rate_limit.enabled=true",
+                "rate_limit.preset=public",
+                "http.trusted_proxies=[127.0.0.1]",
+                "auth.admin_key_file=" + key)) {
+            for (String address : List.of("192.0.2.1", "192.0.2.2")) {
+                HttpResponse<String> first = TestHttpClient.sendOnce(server.request("/auth/login")
+                        .post("{\"username\":\"ann\",\"password\":\"forgotten\"}")
+                        .asJson()
+                        .header("X-Forwarded-For", address));
+                assertThat(header(first, "RateLimit")).startsWith("\"default\";r=99;");
+            }
+        }
+    }
+
+    @Test
+    void passwordAndKeysOfAUserShareOneQuota() throws Exception {
+        try (TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
+                RespClient withPassword = new RespClient(server.respPort())) {
+            String password = "correct horse";
+            List<String> keys = new ArrayList<>();
+            AccountWriter accounts = server.accounts().writer();
+            for (String user : List.of("ann", "bob")) {
+                var _ = accounts.createUser(AccountFixture.TEST, user, password, List.of("admin"), List.of())
+                        .toCompletableFuture()
+                        .join();
+            }
+            for (String user : List.of("ann", "ann", "bob")) {
+                keys.add(accounts.createKey(AccountFixture.TEST, new NewKey("key", user, List.of(), List.of(), 0))
+                        .toCompletableFuture()
+                        .join()
+                        .secret());
+            }
+
+            assertThat(withPassword.call("AUTH", "ann", password)).isEqualTo("OK");
+            for (int i = 0; i < 9; i++) {
+                assertThat(withPassword.call("KEYS", "*")).isEqualTo(List.of());
+            }
+
+            List<Integer> remaining = new ArrayList<>();
+            for (String key : keys) {
+                HttpResponse<String> response = TestHttpClient.sendOnce(
+                        server.request("/api/v1/kv/k/exists").bearer(key));
+                remaining.add(Integer.valueOf(header(response, "RateLimit").replaceAll(".*r=([0-9]+);.*", "$1")));
+            }
+            // One is refilled every nine seconds.
+            assertThat(remaining.subList(0, 2)).allMatch(tokens -> tokens < 20);
+            assertThat(remaining.getLast()).isEqualTo(99);
         }
     }
 

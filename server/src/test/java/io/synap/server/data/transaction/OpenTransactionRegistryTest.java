@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class OpenTransactionRegistryTest {
     private static final long START = 1_000_000;
-    private static final Owner ANN = new Owner("ann", "ann", "c");
+    private static final Owner ANN = new Owner("ann", "ann", "ann", "c");
     private static final Step SMALL = new Step("kv.set", TextNode.valueOf("x"));
     /** Counts as slightly more than 2 MB. */
     private static final Step LARGE = new Step("kv.set", TextNode.valueOf("x".repeat(1_000_000)));
@@ -20,7 +20,7 @@ class OpenTransactionRegistryTest {
     @Test
     void anotherAccountCannotAccessAnOpenTransactionByUsingTheSameClientId() {
         open.begin(ANN, START);
-        Owner bob = new Owner("bob", "bob", "c");
+        Owner bob = new Owner("bob", "bob", "bob", "c");
         assertThatThrownBy(() -> open.queueCommand(bob, SMALL, 10, START)).hasMessageContaining("has no transaction");
         assertThatThrownBy(() -> open.removeForExecution(bob, START)).hasMessageContaining("has no transaction");
         assertThat(open.removeForExecution(ANN, START).steps).isEmpty();
@@ -65,7 +65,8 @@ class OpenTransactionRegistryTest {
         assertThat(open.removeForExecution(ANN, START).steps).hasSize(1);
     }
 
+    /** Each client has its own API key. */
     private static Owner ofBob(int client) {
-        return new Owner("bob", "bob", "c" + client);
+        return new Owner("key" + client, "bob", "bob", "c" + client);
     }
 }
