@@ -5,7 +5,7 @@ const MENU = {
   '': ['overview'],
   Data: ['keys', 'queues', 'rooms', 'pubsub', 'jobs'],
   Observability: ['logs', 'api', 'trace', 'performance', 'slowlog'],
-  Operations: ['cluster', 'users', 'config', 'mcp'],
+  Operations: ['cluster', 'users', 'audit', 'config', 'mcp'],
 };
 
 const folders = import.meta.glob<Page>('./pages/*/index.ts', { eager: true, import: 'default' });

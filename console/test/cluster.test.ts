@@ -88,6 +88,9 @@ test('a second group is drawn with its leader, its connections and its shards', 
   await button(page, 'Move').click();
   await shows(group(page, 1), 'Shards, 63: 0–62');
   await shows(group(page, 2), 'Shards, 1: 63');
+  // The hash tag is in shard 63.
+  await apiOf('n1').http('POST', '/api/v1/jobs', { body: { type: '{t79}mail', handler: 'worker' } });
+  await apiOf('n1').http('POST', '/api/v1/jobs/{t79}mail/run', { body: {} });
 
   const sockets = ['n2', 'm1'].flatMap((name) =>
     Array.from({ length: 100 }, () => connect(servers[name]?.respPort ?? 0, '127.0.0.1')),
@@ -97,6 +100,13 @@ test('a second group is drawn with its leader, its connections and its shards', 
   await shows(member(page, 'm1'), / 1\d\d connections/);
   await shows(member(page, 'n3'), / \d\d? connection/);
   await checkView(page);
+});
+
+test('a purge in the second group is restored from the folders of all groups', async ({ page }) => {
+  await apiOf('n1').command('queue.purge', { queue: 'synap-jobs:{t79}mail' });
+  await page.goto(`${servers.n2?.url}/#/audit?type=queue.purge`);
+  await button(page, 'Show').click();
+  await shows(page.getByRole('main'), `synap restore ${servers.n2?.data} FOLDERS_OF_OTHER_GROUPS --until`);
 });
 
 test('the page follows a failover of the member that serves it, and an operator signs in without a quorum', async ({
@@ -125,6 +135,10 @@ test('the page follows a failover of the member that serves it, and an operator 
   await servers[killed]?.restart();
   await shows(member(page, killed), 'follower');
   await expect.poll(() => main.innerText(), LONG).not.toContain('which serves this console');
+  await page.getByRole('link', { name: 'Jobs' }).click();
+  const unavailableType = page.getByRole('row', { name: /mail/ });
+  await shows(unavailableType, /shard group unavailable \{t79\}mail( ?–){5}/);
+  expect(await unavailableType.getByRole('button').count()).toBe(0);
 
   await page.evaluate(() => sessionStorage.clear());
   await page.goto('about:blank');

@@ -58,6 +58,12 @@ export const time = ifKnown((millis) => {
 /** The same without milliseconds. */
 export const second = (millis: Known) => time(millis).slice(0, 19);
 
+/** The same in ISO 8601 with the zone's offset, as the command line accepts it: 2026-01-31T14:05:09.120+01:00. */
+export function zonedTime(millis: number): string {
+  const offset = new Date(millis).toLocaleString('en', { timeZoneName: 'longOffset' }).split('GMT')[1];
+  return time(millis).replace(' ', 'T') + (offset || 'Z');
+}
+
 export function plural(amount: number, one: string, many = `${one}s`): string {
   return `${count(amount)} ${amount === 1 ? one : many}`;
 }

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { bytes, count, duration, plural, rate } from '$lib/format';
+  import { bytes, count, duration, plural, rate, second } from '$lib/format';
   import { columnsOf, PAST, type Samples } from '$lib/history.svelte';
   import { internalObjects } from '$lib/internal.svelte';
   import { monitor } from '$lib/monitor.svelte';
@@ -40,6 +40,7 @@
   function facts(metrics: Scrape): Fact[] {
     const memoryMax = metrics.sum('kv_memory_bytes', { type: 'max' });
     const snapshot = metrics.sum('snapshot_last_success_timestamp_seconds');
+    const earliest = 1000 * metrics.sum('undo_earliest_timestamp_seconds');
     return [
       { name: 'Operations', value: rate(operations) },
       { name: 'Keys', value: count(metrics.sum('kv_keys_total')), href: link('keys') },
@@ -59,6 +60,12 @@
         name: 'WAL size',
         value: bytes(metrics.sum('log_bytes')),
         note: snapshot > 0 ? `snapshot ${duration(Math.max(0, Date.now() - 1000 * snapshot))} ago` : 'no snapshot yet',
+      },
+      {
+        name: 'Undo window',
+        value: earliest > 0 ? duration(Math.max(0, Date.now() - earliest)) : 'none',
+        note: earliest > 0 ? `since ${second(Math.ceil(earliest / 1000) * 1000)}` : undefined,
+        href: link('audit', { destructive: 'true' }),
       },
       role(metrics),
     ];

@@ -1,0 +1,4 @@
+import type { Page } from '$lib/page';
+import component from './Audit.svelte';
+
+export default { title: 'Audit log', component } satisfies Page;
