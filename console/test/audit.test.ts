@@ -40,7 +40,7 @@ test('the copied command restores the moment before a flush', async ({ page }) =
   await checkView(page, { auditsDark: true });
 
   await shell(await page.evaluate(() => navigator.clipboard.readText()));
-  await shell("synap import folder before --keys 'user:*'");
+  await shell(`synap import folder before --keys 'user:*' --resp 127.0.0.1:${server.respPort}`);
   expect(await api.kv.get('user:1')).toBe('Ann');
 });
 
@@ -66,7 +66,7 @@ test('an event before the undo window has no command', async ({ page }) => {
   // The server keeps two snapshots, and the log since the older one.
   for (const value of ['a', 'b', 'c']) {
     await api.kv.set('later', value);
-    await api.command('server.save', {});
+    await api.http('POST', '/snapshot');
   }
   await setWindow('3600');
   await shows(event, /outside the undo window\. It begins at \d{4}-/);
