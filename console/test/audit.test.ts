@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { Synap } from 'synap-client';
-import { afterAll, expect } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import { button, checkView, MARKUP, shows, startServer, test } from './browser';
 
 // These tests change their server in their order: the last one gives it accounts.
@@ -44,9 +44,9 @@ test('the copied command restores the moment before a flush', async ({ page }) =
   expect(await api.kv.get('user:1')).toBe('Ann');
 });
 
-test("the command has the offset of the browser's time zone", async ({ page }) => {
-  const session = await page.context().newCDPSession(page);
-  await session.send('Emulation.setTimezoneOverride', { timezoneId: 'Pacific/Marquesas' });
+test("the command has the offset of the browser's time zone", async ({ page: inUtc }) => {
+  const page = await inUtc.context().browser()!.newPage({ timezoneId: 'Pacific/Marquesas' });
+  onTestFinished(() => page.close());
   await page.goto(`${server.url}/#/audit?type=kv.flushall`);
   await button(page, 'Show').click();
 
@@ -76,11 +76,11 @@ test('an event before the undo window has no command', async ({ page }) => {
 test('filters and pages lead to an old event, whose names stay text', async ({ page }) => {
   await api.queues.create(MARKUP);
   await api.queues.delete(MARKUP);
-  const queues = Array.from({ length: 101 }, (_, at) => `later-${at}`);
-  await Promise.all(queues.map((queue) => api.queues.create(queue).then(() => api.queues.delete(queue))));
+  await api.queues.create('later');
+  await api.queues.delete('later');
   await setWindow('7200');
 
-  await page.goto(`${server.url}/#/audit`);
+  await page.goto(`${server.url}/#/audit?limit=2`);
   await shows(row(page, 'config.set'), 'undo.window_seconds');
   await page.getByRole('link', { name: 'Older events' }).click();
   await button(row(page, MARKUP), 'Show').click();
@@ -88,7 +88,7 @@ test('filters and pages lead to an old event, whose names stay text', async ({ p
   await checkView(page);
 
   await page.getByLabel('Events', { exact: true }).selectOption('Destructive');
-  await shows(page.getByRole('row').nth(1), 'later-');
+  await shows(page.getByRole('row').nth(1), 'queue: later');
   expect(page.url()).not.toContain('cursor');
   await page.getByLabel('Type').fill('kv.flushall');
   await button(page, 'Filter').click();
@@ -114,7 +114,7 @@ test('with accounts, an event names its user, and only an administrator sees it'
   await page.goto(`${server.url}/#/audit`);
   await signIn(name);
   await shows(page.getByRole('main'), 'Only administrators can see this');
-  await button(page, 'Sign out').click();
+  await button(page, /^Sign out/).click();
   await signIn('root');
   await page.getByRole('main').getByLabel('User').fill(name);
   await page.getByLabel('Events', { exact: true }).selectOption('Destructive');

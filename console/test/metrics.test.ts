@@ -72,3 +72,10 @@ test("the alert of a user's job type has its name, and only that of a built-in t
     { internal: true },
   ]);
 });
+
+test('the undo archive counts as free disk space', () => {
+  const disk = 'host_disk_bytes{type="total"} 100\nhost_disk_bytes{type="free"} 10';
+
+  expect(alertsOf(scrape(`${disk}\nundo_bytes 5`), 0)).toMatchObject([{ name: 'SynapDiskFilling' }]);
+  expect(alertsOf(scrape(`${disk}\nundo_bytes 15`), 0)).toEqual([]);
+});

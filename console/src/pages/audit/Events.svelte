@@ -18,15 +18,15 @@
     details: Record<string, string | number>;
   }
 
-  const PAGE_ROWS = 100;
+  const PAGE_ROWS = 200;
   const fields = [
     { name: 'type', label: 'Type' },
     { name: 'user', label: 'User' },
     { name: 'destructive', label: 'Events', options: { '': 'All', true: 'Destructive' } },
   ];
-  const asked = $derived(JSON.stringify(route.only('cursor', ...fields.map(({ name }) => name))));
+  const asked = $derived(JSON.stringify(route.only('cursor', 'limit', ...fields.map(({ name }) => name))));
   const page = new Poll((signal) => {
-    const query = { ...(JSON.parse(asked) as object), limit: PAGE_ROWS };
+    const query = { limit: PAGE_ROWS, ...(JSON.parse(asked) as object) };
     return call<List<AuditEvent>>('GET', '/audit', { query, signal });
   }, 5000);
   const older = $derived(page.value?.metadata.cursor);
@@ -78,6 +78,7 @@
       <Facts
         facts={[
           ...known({ Time: zonedTime(shown.time_ms), User: shown.user, Address: shown.address }),
+ ...known({ Occurrences: shown.count > 1 ? count(shown.count) : undefined }),
           ...Object.entries(shown.details).map(([name, value]) => ({ name, value: String(value) })),
         ]}
       />

@@ -43,7 +43,9 @@ export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
     const text = `The data uses ${percent(memory)} of its memory.`;
     alerts.push(memory > 0.9 ? critical('MemoryFull', text) : warning('MemoryHigh', text));
   }
-  const disk = 1 - share('host_disk_bytes', 'free', 'total');
+  // The server deletes its undo archive before it refuses a write.
+  const free = metrics.sum('host_disk_bytes', { type: 'free' }) + metrics.sum('undo_bytes');
+  const disk = 1 - free / metrics.sum('host_disk_bytes', { type: 'total' });
   if (disk > 0.8) alerts.push(warning('DiskFilling', `The disk with the data is ${percent(disk)} full.`));
   const host = share('host_memory_bytes', 'available', 'total');
   if (host < 0.1) alerts.push(critical('HostMemoryLow', `The machine has ${percent(host)} of its memory left.`));
