@@ -1,18 +1,18 @@
-package io.synap.server.client.cli;
+package io.synap.server.data.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.cli.CliRun;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -43,10 +43,12 @@ final class QueueFolderImportTest {
     }
 
     private String importQueue(TestServer server, String arguments) {
-        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
-            String command = "import folder '%s' -o json --resp 127.0.0.1:%d --queue %s";
-            return shell.run(command.formatted(folder.resolve("before"), server.respPort(), arguments), "");
-        }
+        List<String> words = new ArrayList<>(List.of("import", "folder", folder.resolve("before").toString()));
+        String options = "-o json --server 127.0.0.1:%d --resp 127.0.0.1:%d --queue %s";
+        words.addAll(List.of(options.formatted(server.httpPort(), server.respPort(), arguments)
+                .split(" ", -1)));
+        CliRun run = CliRun.of(Map.of(), words);
+        return run.printed() + "[" + run.exitCode() + "]";
     }
 
     private static JsonNode ask(TestServer server, String request) {
@@ -95,7 +97,6 @@ final class QueueFolderImportTest {
                     .contains("\"messages\":3", "\"messages_present\":1", "\"dead_letters\":1", "\"left_out\":0");
 
             assertThat(storedMessages(server))
-                    .usingRecursiveFieldByFieldElementComparator()
                     .isEqualTo(before);
             assertThat(ask(server, "GET ~").at("/settings/max_depth").asInt()).isEqualTo(60);
             assertThat(receive(server)).containsExactly("first", "newer");
@@ -137,7 +138,7 @@ final class QueueFolderImportTest {
 
             assertThat(importQueue(server, "q"))
                     .contains("\"messages\":1", "\"dead_letters\":1", "\"left_out\":3", "max_depth")
-                    .endsWith("[1]\n");
+                    .endsWith("[1]");
 
             assertThat(receive(server)).containsExactly("leased");
             ask(server, "PATCH ~ {'max_depth':9}");
@@ -166,9 +167,8 @@ final class QueueFolderImportTest {
                     .contains(ids.getLast())
                     .doesNotContain(ids.getFirst());
 
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> !server.ask("DELETE /api/v1/jobs/mail").has("http_status"));
-            assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]\n");
+            ask(server, "DELETE /api/v1/jobs/mail");
+            assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]");
         }
     }
 
