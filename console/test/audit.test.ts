@@ -5,14 +5,16 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { Synap } from 'synap-client';
-import { afterAll, expect, onTestFinished } from 'vitest';
+import { afterAll, expect, onTestFinished, vi } from 'vitest';
 import { button, checkView, MARKUP, shows, startServer, test } from './browser';
 
 // These tests change their server in their order: the last one gives it accounts.
 const CHECKOUT = join(import.meta.dirname, '../..');
 const PASSWORD = 'correct horse';
-const folder = await mkdtemp(join(tmpdir(), 'synap-audit-'));
-const server = await startServer({ args: ['--set', `persistence.dir=${join(folder, "Ann's data")}`] });
+const folder = await mkdtemp(join(tmpdir(), "synap-Ann's data-"));
+// The server's data folder is created in it, so the command must quote that.
+vi.stubEnv('TMPDIR', folder);
+const server = await startServer({ args: ['--set', 'persistence.segment_bytes=1mb'] }).finally(vi.unstubAllEnvs);
 const api = new Synap({ url: server.url, transport: 'http' });
 afterAll(() => server.stop().then(() => rm(folder, { recursive: true })));
 
@@ -26,7 +28,7 @@ async function shell(command: string): Promise<string> {
 
 test('the copied command restores the moment before a flush', async ({ page }) => {
   await page.goto(server.url);
-  await shows(page.getByRole('main'), /Undo window [^A-Z]+ since \d{4}-\d\d-\d\d \d\d:\d\d:\d\d/);
+  await shows(page.getByRole('main'), /The earliest restorable time is \d{4}-\d\d-\d\d \d\d:\d\d:\d\d/);
   await api.kv.set('user:1', 'Ann');
   await page.getByRole('link', { name: 'Audit log' }).click();
   await page.getByRole('table').waitFor();
@@ -59,13 +61,15 @@ test("the command has the offset of the browser's time zone", async ({ page: inU
 test('an event before the undo window has no command', async ({ page }) => {
   const event = page.getByRole('region', { name: 'kv.flushall' });
   await setWindow('0');
+  await page.goto(server.url);
+  await shows(page.getByRole('main'), 'This server has no undo window.');
   await page.goto(`${server.url}/#/audit?type=kv.flushall`);
   await button(page, 'Show').click();
   await shows(event, 'outside the undo window. This server has none.');
 
-  // The server keeps two snapshots, and the log since the older one.
-  for (const value of ['a', 'b', 'c']) {
-    await api.kv.set('later', value);
+  // The server keeps two snapshots, and whole segments of the log since the older one.
+  for (const value of 'abcd') {
+    await api.kv.set('later', value.repeat(1 << 20));
     await api.http('POST', '/snapshot');
   }
   await setWindow('3600');
@@ -121,5 +125,5 @@ test('with accounts, an event names its user, and only an administrator sees it'
   await expect.poll(() => page.locator('tbody tr').count()).toBe(1);
   await shows(row(page, 'orders'), name);
   await button(page, 'Show').click();
-  await shows(page.getByRole('region', { name: 'queue.delete' }), `s data' --until '`);
+  await shows(page.getByRole('region', { name: 'queue.delete' }), /synap restore '.*s data-.*' --until '/);
 });

@@ -78,7 +78,7 @@
       <Facts
         facts={[
           ...known({ Time: zonedTime(shown.time_ms), User: shown.user, Address: shown.address }),
- ...known({ Occurrences: shown.count > 1 ? count(shown.count) : undefined }),
+          ...known({ Occurrences: shown.count > 1 ? count(shown.count) : undefined }),
           ...Object.entries(shown.details).map(([name, value]) => ({ name, value: String(value) })),
         ]}
       />

@@ -40,7 +40,6 @@
   function facts(metrics: Scrape): Fact[] {
     const memoryMax = metrics.sum('kv_memory_bytes', { type: 'max' });
     const snapshot = metrics.sum('snapshot_last_success_timestamp_seconds');
-    const earliest = 1000 * metrics.sum('undo_earliest_timestamp_seconds');
     return [
       { name: 'Operations', value: rate(operations) },
       { name: 'Keys', value: count(metrics.sum('kv_keys_total')), href: link('keys') },
@@ -61,12 +60,6 @@
         value: bytes(metrics.sum('log_bytes')),
         note: snapshot > 0 ? `snapshot ${duration(Math.max(0, Date.now() - 1000 * snapshot))} ago` : 'no snapshot yet',
       },
-      {
-        name: 'Undo window',
-        value: earliest > 0 ? duration(Math.max(0, Date.now() - earliest)) : 'none',
-        note: earliest > 0 ? `since ${second(Math.ceil(earliest / 1000) * 1000)}` : undefined,
-        href: link('audit', { destructive: 'true' }),
-      },
       role(metrics),
     ];
   }
@@ -84,6 +77,13 @@
 {#if metrics}
   <AlertList all={alertsOf(metrics, Date.now())} />
   <Facts tiles facts={facts(metrics)} />
+  {const earliest = $derived(1000 * Math.ceil(metrics.sum('undo_earliest_timestamp_seconds')))}
+  <p class="muted">
+    {#if earliest > 0}
+      The earliest restorable time is {second(earliest)}.
+      <a href={link('audit', { destructive: 'true' })}>Find the moment before a mistake</a>.
+    {:else}This server has no undo window.{/if}
+  </p>
   {#if role(metrics).value === 'follower'}
     <p class="muted">A follower forwards commands to the leader, whose overview has their throughput and latency.</p>
   {/if}
