@@ -49,8 +49,8 @@ public interface ClientIdentity {
     }
 
     /**
-     * The name under which limits count the client, equal on all nodes. The password, the API keys and the tokens of one
-     * user have the same. It is empty for an anonymous client.
+     * The name under which limits count the client, equal on all nodes. The password, the API keys and the tokens of
+     * one user have the same. It is empty for an anonymous client.
      */
     default String quotaOwner() {
         return user();
