@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { bytes, count, duration, plural, rate } from '$lib/format';
+  import { bytes, count, duration, plural, rate, second } from '$lib/format';
   import { columnsOf, PAST, type Samples } from '$lib/history.svelte';
   import { internalObjects } from '$lib/internal.svelte';
   import { monitor } from '$lib/monitor.svelte';
@@ -77,6 +77,13 @@
 {#if metrics}
   <AlertList all={alertsOf(metrics, Date.now())} />
   <Facts tiles facts={facts(metrics)} />
+  {const earliest = $derived(1000 * Math.ceil(metrics.sum('undo_earliest_timestamp_seconds')))}
+  <p class="muted">
+    {#if earliest > 0}
+      The earliest restorable time is {second(earliest)}.
+      <a href={link('audit', { destructive: 'true' })}>Find the moment before a mistake</a>.
+    {:else}This server has no undo window.{/if}
+  </p>
   {#if role(metrics).value === 'follower'}
     <p class="muted">A follower forwards commands to the leader, whose overview has their throughput and latency.</p>
   {/if}
