@@ -42,6 +42,7 @@ public final class SoakRunner {
         "persistence.snapshot.log_bytes=16mb",
         "persistence.snapshot.interval_seconds=30",
         "persistence.history.cache_bytes=1mb",
+        "undo.window_seconds=30",
         "logs.retention_bytes=256kb",
         "resp.output_stall_seconds=10",
         "sse.stall_seconds=10",
