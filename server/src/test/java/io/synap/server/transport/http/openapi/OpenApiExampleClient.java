@@ -25,7 +25,7 @@ public final class OpenApiExampleClient implements AutoCloseable {
             ".*/ttl .ttl",
             ".*/(performance|metrics/summary|health/metrics) .*",
             ".*/(hash|list|set|sortedset|hyperloglog|bitmap|geospatial)/stats .*|.*/script/flush .cleared",
-            ".*/(kv-stats|kv/stats|pubsub/stats|health|clients|config|backups) .*|.*/slowlog"
+            ".*/(kv-stats|kv/stats|pubsub/stats|health|clients|config|backups|erasures) .*|.*/slowlog"
                     + " .(count|entries.(duration_micros|addr))",
             ".*/(auth/login|auth/tokens) .token|.*/auth/keys .key.key",
             ".*/(channels|pubsub|stream)\\b.* .(message_id|count|metadata.total|generation)",
