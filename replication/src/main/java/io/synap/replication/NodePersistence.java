@@ -140,7 +140,11 @@ public final class NodePersistence implements AutoCloseable {
             FullSyncReceiver.install(files, directory);
             UndoArchive undo = new UndoArchive(files, directory, options.undo());
             DiskHistoryFileStore historyFiles = DiskHistoryFileStore.open(
-                    undo.files(), directory, options.historyFiles(), options.log().stepped(), clock);
+                    undo.files(),
+                    directory,
+                    options.historyFiles(),
+                    options.log().stepped(),
+                    clock);
             try {
                 return recover(directory, options, undo, machine, clock, random, lock, historyFiles);
             } catch (IOException | RuntimeException e) {

@@ -55,7 +55,8 @@ public final class AuditCliCommand {
     }
 
     private static String restoreHint(CliInvocation run, Value event) {
-        return "To restore the data as it was before the latest " + event.get("type").text()
+        return "To restore the data as it was before the latest "
+                + event.get("type").text()
                 + ", run this on the server's machine:\n  synap restore " + dataFolders(run, event) + " --until '"
                 + format(event.get("restore_until_ms")) + "' --data before";
     }

@@ -179,7 +179,10 @@ public final class CommandSpec {
     private CommandSpec audited(AuditRule.Kind kind, String... shownArguments) {
         Stream<String> resources = resourceArguments.stream().map(ResourceArgument::argument);
         return audited(new AuditRule(
-                kind, name, "", Stream.concat(resources, Stream.of(shownArguments)).toList()));
+                kind,
+                name,
+                "",
+                Stream.concat(resources, Stream.of(shownArguments)).toList()));
     }
 
     /** Sets the audit rule of the command, or the rules of its Redis subcommands. */

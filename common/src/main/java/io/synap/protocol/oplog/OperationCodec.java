@@ -62,7 +62,7 @@ public final class OperationCodec {
             case ShardControlOperation.CacheReply cacheReply ->
                 cacheReply.reply().length();
             case ShardControlOperation.ForgetCachedValues _ -> 0;
-                    case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
+            case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
             case ShardControlOperation.MigrationChunk chunk -> chunk.bytes().length();
             case ShardControlOperation.RetainHistoryFiles retain ->
                 retain.fileIds().size() * ShardControlOperation.RetainHistoryFiles.FILE_ID_BYTES;

@@ -126,7 +126,10 @@ public final class RoomPayloadWriter {
     }
 
     private void putEntry(long entry, SharedConsumerGroup group, Map<Integer, Integer> consumerIndexes) {
-        putLongs(PendingStreamEntry.offset(entry), PendingStreamEntry.idMillis(entry), PendingStreamEntry.idNumber(entry));
+        putLongs(
+                PendingStreamEntry.offset(entry),
+                PendingStreamEntry.idMillis(entry),
+                PendingStreamEntry.idNumber(entry));
         putTime(PendingStreamEntry.deliveredAt(entry));
         putTime(PendingStreamEntry.deadline(entry));
         putLongs(PendingStreamEntry.deliveryNumber(entry));
@@ -144,7 +147,10 @@ public final class RoomPayloadWriter {
             putByte(DeliveryFailureHistory.cause(failures, attempt));
         }
         int errorLength = DeliveryFailureHistory.errorLength(failures);
-        putBytes(errorLength == 0 ? new byte[0] : RawMemory.toArray(DeliveryFailureHistory.error(failures), errorLength));
+        putBytes(
+                errorLength == 0
+                        ? new byte[0]
+                        : RawMemory.toArray(DeliveryFailureHistory.error(failures), errorLength));
     }
 
     private void putTime(long stateMillis) {

@@ -207,8 +207,8 @@ public final class RestorePointFinder {
         WalScanner scanner = new WalScanner(files, folder, metadata);
         WalScanResult scan = scanner.scanUntil(segments, untilStateMillis);
         if (scan.endState() instanceof WalEndState.Broken broken) {
-            throw new DamagedLogException(
-                    folder + " is damaged before that time: " + broken.corruption().describe());
+            throw new DamagedLogException(folder + " is damaged before that time: "
+                    + broken.corruption().describe());
         }
         if (!scanner.hasStoppedAtLaterRecord()
                 && scan.end().segment() < source.manifest().segmentAtLeast()) {
@@ -227,7 +227,8 @@ public final class RestorePointFinder {
         }
         AtomicBoolean isSplit = new AtomicBoolean();
         WalScanner scanner = new WalScanner(files, folder, (shard, sequence, time, _) -> {
-            if (time <= cut.base().stateMillis() && sequence > cut.scan().sequences().get(shard)) {
+            if (time <= cut.base().stateMillis()
+                    && sequence > cut.scan().sequences().get(shard)) {
                 isSplit.set(true);
             }
         });

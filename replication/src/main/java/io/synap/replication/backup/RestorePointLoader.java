@@ -47,12 +47,12 @@ final class RestorePointLoader implements AutoCloseable {
             try (SnapshotReader reader =
                     new SnapshotReader(point.files, point.content.base().get().path(point.folder()))) {
                 reader.readHistoryFiles(targetHistory);
-                SnapshotLoader.load(reader, machine, shards, Runtime.getRuntime().availableProcessors());
+                SnapshotLoader.load(
+                        reader, machine, shards, Runtime.getRuntime().availableProcessors());
             }
         }
-        long[] applied = ShardSequenceVector.of(shard -> (shards & 1L << shard) == 0
-                        ? Long.MAX_VALUE
-                        : machine.sequence(shard))
+        long[] applied = ShardSequenceVector.of(
+                        shard -> (shards & 1L << shard) == 0 ? Long.MAX_VALUE : machine.sequence(shard))
                 .toArray();
         WalRecordVisitor replay = (shard, sequence, time, operation) -> {
             if (sequence > applied[shard]) {
@@ -60,8 +60,7 @@ final class RestorePointLoader implements AutoCloseable {
                 machine.replay(shard, sequence, time, operation);
             }
         };
-        new WalScanner(point.files, point.folder(), replay)
-                .scanAgain(point.segments, point.content.end());
+        new WalScanner(point.files, point.folder(), replay).scanAgain(point.segments, point.content.end());
         point.tail.visit(replay);
     }
 

@@ -49,7 +49,8 @@ public final class ScheduledBackupFolder implements Closeable {
     public static List<ScheduledBackupName> list(Path folder) throws IOException {
         try (Stream<Path> entries = Files.list(folder)) {
             return entries.filter(entry -> Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS))
-                    .flatMap(entry -> ScheduledBackupName.parse(entry.getFileName().toString()).stream())
+                    .flatMap(entry ->
+                            ScheduledBackupName.parse(entry.getFileName().toString()).stream())
                     .sorted(Comparator.comparingLong(ScheduledBackupName::number)
                             .thenComparing(ScheduledBackupName::started)
                             .reversed())

@@ -78,7 +78,11 @@ final class TailRecords {
         WalRecordBuilder builder = new WalRecordBuilder();
         try (FileIoBuffer buffer = new FileIoBuffer(EncodedOperation.HEADER_BYTES)) {
             for (TailRecord record : records) {
-                buffer.grow(record.parts().stream().mapToLong(part -> part.operation().length()).sum(), 0);
+                buffer.grow(
+                        record.parts().stream()
+                                .mapToLong(part -> part.operation().length())
+                                .sum(),
+                        0);
                 builder.begin(record.time());
                 long address = buffer.address();
                 for (Part part : record.parts()) {

@@ -53,7 +53,8 @@ public final class ShardMetadataReader implements WalRecordVisitor {
      * @param content the result of the directory's examination
      */
     public static ShardMetadataReader of(FileStore files, Path directory, RepairPlan content) throws IOException {
-        ShardMetadataReader reader = new ShardMetadataReader(files, content.base().map(base -> base.path(directory)));
+        ShardMetadataReader reader =
+                new ShardMetadataReader(files, content.base().map(base -> base.path(directory)));
         var _ = new WalScanner(files, directory, reader).scan(content.segments(files, directory));
         return reader;
     }

@@ -144,11 +144,10 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * Opens the store of a directory that must not change. Files that replay adds stay in memory, and {@link
      * #loadAndPin} reads synchronously. The owner must neither call {@link #step} nor wait for capacity.
      */
-    public static DiskHistoryFileStore openReadOnly(FileStore files, Path directory, Clock clock)
-            throws IOException {
+    public static DiskHistoryFileStore openReadOnly(FileStore files, Path directory, Clock clock) throws IOException {
         HistoryFolder folder = new HistoryFolder(files, directory);
-        DiskHistoryFileStore store = new DiskHistoryFileStore(
-                folder, HistoryFileStoreOptions.defaults(), /* stepped= */ true, clock);
+        DiskHistoryFileStore store =
+                new DiskHistoryFileStore(folder, HistoryFileStoreOptions.defaults(), /* stepped= */ true, clock);
         for (HistoryFileId fileId : folder.list()) {
             store.table.addExisting(fileId, files.size(folder.path(fileId)));
         }

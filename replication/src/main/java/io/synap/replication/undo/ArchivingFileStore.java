@@ -32,9 +32,7 @@ final class ArchivingFileStore extends ForwardingFileStore {
 
     @Override
     public long freeBytes(Path folder) throws IOException {
-        return archive.bytes() > 0 && sharesDisk(folder)
-                ? archive.availableBytes(folder)
-                : super.freeBytes(folder);
+        return archive.bytes() > 0 && sharesDisk(folder) ? archive.availableBytes(folder) : super.freeBytes(folder);
     }
 
     @Override

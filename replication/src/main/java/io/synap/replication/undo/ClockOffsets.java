@@ -106,7 +106,8 @@ record ClockOffsets(List<Period> periods) {
     }
 
     private static long change(List<Period> periods, int index) {
-        return Math.abs(periods.get(index).offsetMillis() - periods.get(index - 1).offsetMillis());
+        return Math.abs(
+                periods.get(index).offsetMillis() - periods.get(index - 1).offsetMillis());
     }
 
     long wallMillisAt(long stateMillis) {

@@ -86,8 +86,7 @@ public final class UndoFolder {
                 .map(folder::resolve)
                 .toList();
         delete(paths);
-        List<Path> historyPaths =
-                historyFiles().stream().map(HistoryFile::path).toList();
+        List<Path> historyPaths = historyFiles().stream().map(HistoryFile::path).toList();
         delete(historyPaths);
         return !paths.isEmpty() || !historyPaths.isEmpty();
     }

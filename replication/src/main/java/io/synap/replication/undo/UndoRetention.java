@@ -96,7 +96,10 @@ record UndoRetention(
         if (bases.isEmpty()) {
             return 0;
         }
-        return bases.stream().filter(this::isArchived).mapToLong(UndoBase::bytes).sum()
+        return bases.stream()
+                        .filter(this::isArchived)
+                        .mapToLong(UndoBase::bytes)
+                        .sum()
                 + sum(segmentBytes.tailMap(bases.getFirst().firstSegment(), true))
                 + sum(historyBytes.tailMap(bases.getFirst().number(), false));
     }

@@ -61,8 +61,8 @@ final class RestorePointTest {
     }
 
     private BackupReport restore(Path source, long untilMillis, Path target) throws IOException {
-        RestorePoint point =
-                RestorePointFinder.find(files, List.of(source), untilMillis, clock).getFirst();
+        RestorePoint point = RestorePointFinder.find(files, List.of(source), untilMillis, clock)
+                .getFirst();
         return new RestorePointCopier(files, point, target, clock, new Random(untilMillis))
                 .restore(new FakeStateMachine(), /* allowsIncomplete= */ false);
     }
@@ -107,9 +107,12 @@ final class RestorePointTest {
                         .getLast();
                 Path target = Path.of("/restored" + i);
 
-                assertThat(restore(TestNode.DIRECTORY, until, target).sequences()).isEqualTo(expected.sequences());
+                assertThat(restore(TestNode.DIRECTORY, until, target).sequences())
+                        .isEqualTo(expected.sequences());
 
-                assertThat(new DataDirectoryDoctor(files, clock, random).examine(target).isRepairable())
+                assertThat(new DataDirectoryDoctor(files, clock, random)
+                                .examine(target)
+                                .isRepairable())
                         .isFalse();
                 try (TestNode restored = start(target)) {
                     assertThat(content(restored)).isEqualTo(expected.content());
@@ -230,8 +233,10 @@ final class RestorePointTest {
         ChecksummedTextFile.write(files, TestNode.DIRECTORY.resolve("undo"), "CLOCK_OFFSETS", offsets);
         pass(Duration.ofMinutes(2));
 
-        assertThat(restore(TestNode.DIRECTORY, until, RESTORED).sequences().total()).isEqualTo(2);
-        assertThat(restore(RESTORED, until, Path.of("/again")).sequences().total()).isEqualTo(2);
+        assertThat(restore(TestNode.DIRECTORY, until, RESTORED).sequences().total())
+                .isEqualTo(2);
+        assertThat(restore(RESTORED, until, Path.of("/again")).sequences().total())
+                .isEqualTo(2);
     }
 
     @Test
@@ -247,7 +252,8 @@ final class RestorePointTest {
         files.flip(WalSegmentNames.path(TestNode.DIRECTORY, 1), 8 * 4000);
         pass(Duration.ofMinutes(1));
 
-        assertThat(restore(TestNode.DIRECTORY, early, RESTORED).sequences().total()).isOne();
+        assertThat(restore(TestNode.DIRECTORY, early, RESTORED).sequences().total())
+                .isOne();
         long until = late;
         assertThatThrownBy(() -> restore(TestNode.DIRECTORY, until, Path.of("/refused")))
                 .hasMessageContaining("is damaged before that time");

@@ -26,7 +26,9 @@ final class ClockOffsetsTest {
         assertThat(offsets.stateMillisAt(99_500, 0)).isEqualTo(99_500);
         assertThat(offsets.stateMillisAt(50_000, 70_000)).isEqualTo(110_000);
         assertThat(offsets.stateMillisAt(120_000, 0)).isEqualTo(180_000);
-        assertThat(offsets.stateMillisAt(30_000, 70_000)).as("before the window").isLessThan(70_000);
+        assertThat(offsets.stateMillisAt(30_000, 70_000))
+                .as("before the window")
+                .isLessThan(70_000);
     }
 
     @Test

@@ -34,7 +34,8 @@ final class UndoRetentionTest {
 
     @Test
     void archiveTakesAtMostHalfOfTheSpareSpace() {
-        assertThat(keptNumbers(22 * GB, 5 * GB, SMALL, SMALL, SMALL, SMALL, SMALL)).containsExactly(2L, 3L, 4L, 5L);
+        assertThat(keptNumbers(22 * GB, 5 * GB, SMALL, SMALL, SMALL, SMALL, SMALL))
+                .containsExactly(2L, 3L, 4L, 5L);
     }
 
     /** The snapshots are a second apart, with one segment between them. The last two are live. */

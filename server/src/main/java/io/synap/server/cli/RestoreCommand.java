@@ -59,8 +59,8 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--until",
             paramLabel = "TIME",
-            description = "Restore the state at this time, in local time unless it has a zone: " + Times.PAST_EXAMPLES
-                    + ".")
+            description =
+                    "Restore the state at this time, in local time unless it has a zone: " + Times.PAST_EXAMPLES + ".")
     private Optional<String> until = Optional.empty();
 
     @Option(
@@ -153,7 +153,8 @@ final class RestoreCommand implements Callable<Integer> {
 
     private void refuseUnusableSource(Path source, Path target) throws IOException {
         if (!Files.isDirectory(source)) {
-            throw new IOException("there is no folder " + source.toAbsolutePath().normalize() + ". Check its name.");
+            throw new IOException(
+                    "there is no folder " + source.toAbsolutePath().normalize() + ". Check its name.");
         }
         if (Files.exists(target) && Files.isSameFile(source, target)) {
             throw usageError("the restore would write to its source; name a new folder with --data");
@@ -174,9 +175,10 @@ final class RestoreCommand implements Callable<Integer> {
         String scope = ShardGroupScope.of(point.metadata());
         SecureRandom random = new SecureRandom();
         try (StorageEngine engine = ClusterRestorer.newEngine(random)) {
-            BackupCommand.print(new RestorePointCopier(files, point, remaining.getFirst().directory(), clock, random)
-                    .restore(engine, allowsIncomplete)
-                    .withScope(scope));
+            BackupCommand.print(
+                    new RestorePointCopier(files, point, remaining.getFirst().directory(), clock, random)
+                            .restore(engine, allowsIncomplete)
+                            .withScope(scope));
         }
     }
 

@@ -134,7 +134,10 @@ final class AdminOperations {
             try {
                 result.complete(writeBackup(
                         persistence,
-                        persistence.directory().resolve(LocalBackups.REQUESTED_FOLDER).resolve(name)));
+                        persistence
+                                .directory()
+                                .resolve(LocalBackups.REQUESTED_FOLDER)
+                                .resolve(name)));
             } catch (IOException | RuntimeException e) {
                 result.completeExceptionally(e);
             }

@@ -77,7 +77,11 @@ final class FolderStreamImporter {
             summary.add("topics", 1);
             return true;
         }
-        if (invocation.call("topic.stats", named("topic", topic)).get("num_partitions").integer() >= partitionCount) {
+        if (invocation
+                        .call("topic.stats", named("topic", topic))
+                        .get("num_partitions")
+                        .integer()
+                >= partitionCount) {
             return true;
         }
         if (replaces) {
@@ -132,7 +136,8 @@ final class FolderStreamImporter {
             }
         }
         if (!offsets.isEmpty()) {
-            var _ = invocation.call("group.reset", named("group_id", group.name()).objects("offsets", offsets));
+            var _ = invocation.call(
+                    "group.reset", named("group_id", group.name()).objects("offsets", offsets));
         }
         return true;
     }

@@ -51,7 +51,7 @@ final class NamePatterns {
     void reportUnmatched(ImportSummary summary) {
         IntStream.range(0, patterns.size())
                 .filter(index -> !matched.get(index))
-                .forEach(index ->
-                        summary.leaveOut("nothing in the folder matches it", option + " '" + patterns.get(index) + "'"));
+                .forEach(index -> summary.leaveOut(
+                        "nothing in the folder matches it", option + " '" + patterns.get(index) + "'"));
     }
 }

@@ -29,12 +29,15 @@ final class UnselectedItemNotes {
 
     void noteRooms(List<StreamRoom> rooms, RespImportSession session) {
         List<StreamRoom> checked = rooms.subList(0, Math.min(rooms.size(), ROOMS_CHECKED_MAX));
-        note("room", rooms.size(), () -> checked.stream()
-                .filter(room -> session.call(room.database(), room.name(), List.of("EXISTS", room.name()))
-                                .integer()
-                        == 0)
-                .map(room -> RespImportSession.describe(room.database(), room.name()))
-                .toList());
+        note(
+                "room",
+                rooms.size(),
+                () -> checked.stream()
+                        .filter(room -> session.call(room.database(), room.name(), List.of("EXISTS", room.name()))
+                                        .integer()
+                                == 0)
+                        .map(room -> RespImportSession.describe(room.database(), room.name()))
+                        .toList());
         if (checked.size() < rooms.size()) {
             summary.note("the folder has " + Plural.of(rooms.size() - checked.size(), "further room")
                     + ", which the server may lack; copy them with --room '*' or --all");
@@ -54,8 +57,8 @@ final class UnselectedItemNotes {
         try {
             List<String> absent = count == 0 ? List.of() : findAbsent.get();
             if (!absent.isEmpty()) {
-                summary.note("the folder also has " + Plural.of(absent.size(), kind) + " that the server lacks, such as "
-                        + absent.getFirst() + advice);
+                summary.note("the folder also has " + Plural.of(absent.size(), kind)
+                        + " that the server lacks, such as " + absent.getFirst() + advice);
             }
         } catch (SynapClientException e) {
             summary.note("the folder also has " + Plural.of(count, kind) + " that the server may lack (" + e.code()

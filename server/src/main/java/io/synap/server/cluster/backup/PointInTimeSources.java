@@ -58,7 +58,8 @@ public final class PointInTimeSources {
                 .map(group -> new ClusterRestorer.Part(
                         sources.shardsByGroup.getOrDefault(group.getKey(), 0L), group::getValue))
                 .toList();
-        return new ClusterRestorer.Source(sources.clusterId + " " + untilMillis, points.getFirst().folder(), parts);
+        return new ClusterRestorer.Source(
+                sources.clusterId + " " + untilMillis, points.getFirst().folder(), parts);
     }
 
     private void add(RestorePoint point) throws IOException {

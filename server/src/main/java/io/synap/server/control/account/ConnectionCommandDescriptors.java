@@ -55,8 +55,7 @@ public final class ConnectionCommandDescriptors {
     public static final CommandSpec RESET =
             connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, RedisCommandFlag.NO_AUTH);
     public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.")
-            .audited(
-                    AuditRule.ofSubcommand("KILL", AuditRule.Kind.ADMINISTRATIVE, "client.kill"));
+            .audited(AuditRule.ofSubcommand("KILL", AuditRule.Kind.ADMINISTRATIVE, "client.kill"));
     public static final CommandSpec READONLY =
             connection("READONLY", 1, "Lets a member of a cluster serve reads itself.", LOADING, STALE, FAST);
     public static final CommandSpec READWRITE = connection("READWRITE", 1, "Ends READONLY.", LOADING, STALE, FAST);

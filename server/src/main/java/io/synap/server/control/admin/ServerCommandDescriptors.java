@@ -238,10 +238,8 @@ public final class ServerCommandDescriptors {
             redisCommand(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE);
     public static final CommandSpec INFO =
             redisCommand(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
-    public static final CommandSpec CONFIG =
-            redisCommand(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.")
-            .audited(
-                    AuditRule.ofSubcommand("SET", AuditRule.Kind.SETTINGS, "config.set", "name"));
+    public static final CommandSpec CONFIG = redisCommand(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.")
+            .audited(AuditRule.ofSubcommand("SET", AuditRule.Kind.SETTINGS, "config.set", "name"));
     public static final CommandSpec ACL = redisCommand(
                     Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
             .with(CommandTrait.SECRETS);
@@ -260,11 +258,11 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec LATENCY = redisCommand(Permission.ADMIN, "LATENCY", -2, "Reports latency events.");
     public static final CommandSpec ROLE = redisCommand(
             Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
-    public static final CommandSpec REPLICAOF =
-            redisAdminCommand("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
+    public static final CommandSpec REPLICAOF = redisAdminCommand(
+                    "REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
             .audited(new AuditRule(AuditRule.Kind.ADMINISTRATIVE, "replication.follow", "", List.of("host", "port")));
-    public static final CommandSpec SLAVEOF =
-            redisAdminCommand("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
+    public static final CommandSpec SLAVEOF = redisAdminCommand(
+                    "SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE)
             .audited(new AuditRule(AuditRule.Kind.ADMINISTRATIVE, "replication.follow", "", List.of("host", "port")));
     public static final CommandSpec REPLCONF = redisCommand(
                     Permission.READ,

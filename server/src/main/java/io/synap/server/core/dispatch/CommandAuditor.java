@@ -59,7 +59,8 @@ public final class CommandAuditor {
         AuditRule rule = ruleOf(command, reply);
         if (rule == null) {
             reply.audit = null;
-        } else if (reply.audit != null && (reply.suspendedWork != null || reply.effects().mayHaveChanged())) {
+        } else if (reply.audit != null
+                && (reply.suspendedWork != null || reply.effects().mayHaveChanged())) {
             reply.audit.isAsynchronous = true;
         } else {
             reply.audit = new Request(new PendingAuditEvent(node, access, rule, reply));

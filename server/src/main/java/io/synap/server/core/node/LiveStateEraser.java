@@ -176,11 +176,13 @@ public final class LiveStateEraser {
     public List<byte[]> roomsWithTrimmedDeadLetters(int countMax) {
         List<byte[]> names = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS && names.size() < countMax; index++) {
-            names.addAll(inspect(index, shard -> shard.streams().roomIndex().all().stream()
-                    .filter(LiveStateEraser::hasTrimmedDeadLetters)
-                    .limit(countMax - (long) names.size())
-                    .map(StreamRoom::name)
-                    .toList()));
+            names.addAll(inspect(
+                    index,
+                    shard -> shard.streams().roomIndex().all().stream()
+                            .filter(LiveStateEraser::hasTrimmedDeadLetters)
+                            .limit(countMax - (long) names.size())
+                            .map(StreamRoom::name)
+                            .toList()));
         }
         return names;
     }

@@ -35,7 +35,8 @@ public final class AuditDescriptors {
             integer(AuditEvent.COUNT, "The number of occurrences that the event represents."),
             DESTRUCTIVE,
             optional(integer(
-                    AuditLog.RESTORE_UNTIL_MS, "The latest time until which a restore excludes the command's effects.")),
+                    AuditLog.RESTORE_UNTIL_MS,
+                    "The latest time until which a restore excludes the command's effects.")),
             map("details", JsonType.ANY, "Further fields, such as the name of a queue. They contain no secrets."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);

@@ -143,13 +143,16 @@ public final class AuditListHandler {
                 return;
             }
             count++;
-            out.beginObject().name(AuditLog.TIME_MS).number(data.path(AuditLog.TIME_MS).asLong(event.appendMillis()));
+            out.beginObject()
+                    .name(AuditLog.TIME_MS)
+                    .number(data.path(AuditLog.TIME_MS).asLong(event.appendMillis()));
             out.name("type").text(event.type()).name("user").text(event.user());
             out.name(AuditEvent.ADDRESS).text(data.path(AuditEvent.ADDRESS).asText());
             out.name(AuditEvent.COUNT).number(data.path(AuditEvent.COUNT).asLong(1));
             out.name(AuditLog.DESTRUCTIVE).flag(isDestructive);
             if (data.has(AuditLog.RESTORE_UNTIL_MS)) {
-                out.name(AuditLog.RESTORE_UNTIL_MS).number(data.path(AuditLog.RESTORE_UNTIL_MS).asLong());
+                out.name(AuditLog.RESTORE_UNTIL_MS)
+                        .number(data.path(AuditLog.RESTORE_UNTIL_MS).asLong());
             }
             details.remove(List.of(
                     AuditLog.TIME_MS,
@@ -158,7 +161,8 @@ public final class AuditListHandler {
                     AuditLog.DESTRUCTIVE,
                     AuditLog.RESTORE_UNTIL_MS));
             out.name("details").beginObject();
-            details.forEachEntry((name, value) -> out.name(name).any(value.isNumber() ? value.asLong() : value.asText()));
+            details.forEachEntry(
+                    (name, value) -> out.name(name).any(value.isNumber() ? value.asLong() : value.asText()));
             out.endObject().endObject();
         }
     }

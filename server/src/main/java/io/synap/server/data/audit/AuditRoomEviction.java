@@ -94,8 +94,8 @@ final class AuditRoomEviction {
     }
 
     private String classToEvict() {
-        Comparator<Candidates> byCountThenAge = Comparator.<Candidates>comparingLong(each -> each.count)
-                .thenComparingLong(each -> -each.firstOffset);
+        Comparator<Candidates> byCountThenAge =
+                Comparator.<Candidates>comparingLong(each -> each.count).thenComparingLong(each -> -each.firstOffset);
         return byClass.containsKey(REFUSALS)
                 ? REFUSALS
                 : byClass.entrySet().stream()

@@ -291,7 +291,11 @@ public final class RespRoomLoadCommand {
     }
 
     private @Nullable StreamRoom find(Bytes name) {
-        return accessor.shard(shard).streams().roomIndex().of(accessor.database()).find(name);
+        return accessor.shard(shard)
+                .streams()
+                .roomIndex()
+                .of(accessor.database())
+                .find(name);
     }
 
     private RoomPayloadDecoder newDecoder() {

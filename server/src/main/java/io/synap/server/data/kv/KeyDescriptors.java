@@ -111,8 +111,10 @@ public final class KeyDescriptors {
             .route(DELETE_ROUTE)
             .route(CommandRoute.delete("/kv/del/{key}").compatible().withSummary("Delete a key."))
             .audited(AuditRule.KEY_DELETION);
-    static final CommandSpec UNLINK =
-            DEDUPLICATED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST)
+    static final CommandSpec UNLINK = DEDUPLICATED
+            .write("kv.unlink", "Removes keys.")
+            .variantOf(DEL)
+            .redis("UNLINK", -2, KeySpec.ALL, FAST)
             .audited(AuditRule.KEY_DELETION);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
             .takes(KvFields.KEYS)

@@ -418,7 +418,8 @@ public final class QueueService {
      */
     OperationOutcome importBatch(QueueOperation.Import batch) {
         messageCount = 0;
-        batch.messages().forEach(each -> countAndCheckPayload(each.message().payload().length()));
+        batch.messages()
+                .forEach(each -> countAndCheckPayload(each.message().payload().length()));
         return execute(batch.withTimes(access::ofWall));
     }
 

@@ -27,8 +27,8 @@ public final class ScriptDescriptors {
     static final CommandSpec FCALL_RO = readOnlyScriptCommand("FCALL_RO", "Runs a function that only reads.");
     static final CommandSpec SCRIPT =
             command("SCRIPT", "Loads, finds, removes and stops scripts.").redis("SCRIPT", -2, KeySpec.NONE);
-    static final CommandSpec FUNCTION =
-            command("FUNCTION", "Loads, lists, removes and stops functions.").redis("FUNCTION", -2, KeySpec.NONE)
+    static final CommandSpec FUNCTION = command("FUNCTION", "Loads, lists, removes and stops functions.")
+            .redis("FUNCTION", -2, KeySpec.NONE)
             .audited(
                     AuditRule.ofSubcommand("FLUSH", AuditRule.Kind.DESTRUCTIVE, "function.flush"),
                     AuditRule.ofSubcommand("DELETE", AuditRule.Kind.DESTRUCTIVE, "function.delete", "library"),

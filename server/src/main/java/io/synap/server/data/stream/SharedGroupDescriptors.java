@@ -235,7 +235,8 @@ public final class SharedGroupDescriptors {
             .with(CommandTrait.NEEDS_DISK)
             .withMetricLabel("group")
             .audited(
-                    AuditRule.ofSubcommand("DESTROY", AuditRule.Kind.DESTRUCTIVE, "stream.group_delete", "room", "group"),
+                    AuditRule.ofSubcommand(
+                            "DESTROY", AuditRule.Kind.DESTRUCTIVE, "stream.group_delete", "room", "group"),
                     AuditRule.ofSubcommand("SETID", AuditRule.Kind.ADMINISTRATIVE, "group.reset", "room", "group"));
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
             .takes(CommonCommandFields.PAGING)

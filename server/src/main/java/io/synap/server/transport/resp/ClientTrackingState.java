@@ -135,7 +135,9 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     @Override
     public void broadcast(Bytes name, boolean isRoom) {
         RespConnection owner = connection;
-        if (owner == null || skipsOwnWrite(owner) || (isRoom && owner.loop().node().isReservedRoom(name))) {
+        if (owner == null
+                || skipsOwnWrite(owner)
+                || (isRoom && owner.loop().node().isReservedRoom(name))) {
             return;
         }
         byte[] key = name.toArray();

@@ -53,9 +53,11 @@ final class BackupSchedulerTest {
         try (TestServer server = start("data", "backup.folder=" + backups(), EVERY_SECOND, "backup.keep=2")) {
             assertThat(server.redis("SET", "greeting", "hello")).isEqualTo("OK");
             long started = numbers().getFirst(); // At least that of the foreign series.
-            Eventually.holds(() -> numbers().getFirst() > started + 2 && numbers().size() == 3);
+            Eventually.holds(
+                    () -> numbers().getFirst() > started + 2 && numbers().size() == 3);
 
-            assertThat(metric(server.ask("GET /metrics").asText(), LAST_SUCCESS)).isPositive();
+            assertThat(metric(server.ask("GET /metrics").asText(), LAST_SUCCESS))
+                    .isPositive();
             assertThat(String.valueOf(server.redis("INFO", "persistence")))
                     .contains("backup_last_status:ok", "backup_last_success:20");
         }
@@ -136,7 +138,8 @@ final class BackupSchedulerTest {
         try (TestServer server = start("data", "backup.folder=" + backups(), EVERY_SECOND)) {
             Eventually.untilAskingRarely(
                     () -> metric(server.ask("GET /metrics").asText(), "synap_backup_failures_total") > 0);
-            assertThat(metric(server.ask("GET /metrics").asText(), LAST_SUCCESS)).isZero();
+            assertThat(metric(server.ask("GET /metrics").asText(), LAST_SUCCESS))
+                    .isZero();
             assertThat(String.valueOf(server.redis("INFO", "persistence"))).contains("backup_last_status:err");
             assertThat(server.redis("SET", "a", "b")).isEqualTo("OK");
             assertThat(backups()).doesNotExist();
@@ -186,7 +189,9 @@ final class BackupSchedulerTest {
 
             Files.delete(folder.resolve("data/history").resolve(copy.getFileName()));
             failOnce(server, "backup.keep=1");
-            assertThat(names()).extracting(ScheduledBackupName::state).containsExactly(State.INCOMPLETE, State.VERIFIED);
+            assertThat(names())
+                    .extracting(ScheduledBackupName::state)
+                    .containsExactly(State.INCOMPLETE, State.VERIFIED);
         }
     }
 
@@ -224,7 +229,8 @@ final class BackupSchedulerTest {
         try (TestServer server = start("data")) {
             scheduler(server).runIfDue();
             var _ = server.ask("POST /api/v1/backups?name=monday");
-            assertThat(LocalBackups.list(config("persistence.dir=" + folder.resolve("data"), "backup.folder=" + backups())))
+            assertThat(LocalBackups.list(
+                            config("persistence.dir=" + folder.resolve("data"), "backup.folder=" + backups())))
                     .containsExactly(
                             folder.resolve("data/backups/monday"),
                             backups().resolve(names().getFirst().toString()));
@@ -254,9 +260,11 @@ final class BackupSchedulerTest {
             Files.createDirectory(backups().resolve(name));
         }
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(
-                SynapServer::start, folder, name -> List.of("backup.folder=" + backups().resolve(name)))) {
-            Eventually.untilAskingRarely(() ->
-                    ThreeVoterCluster.VOTERS.stream().allMatch(name -> metric(cluster.metrics(name), LAST_SUCCESS) > 0));
+                SynapServer::start,
+                folder,
+                name -> List.of("backup.folder=" + backups().resolve(name)))) {
+            Eventually.untilAskingRarely(() -> ThreeVoterCluster.VOTERS.stream()
+                    .allMatch(name -> metric(cluster.metrics(name), LAST_SUCCESS) > 0));
             assertThat(cluster.stop(cluster.leader())).isTrue();
             String leader = cluster.leader();
             Path unused = Files.createDirectory(backups().resolve("unused"));
@@ -266,7 +274,8 @@ final class BackupSchedulerTest {
             assertThat(metric(cluster.metrics(leader), LAST_SUCCESS)).isPositive();
 
             Eventually.holds(() -> {
-                memberScheduler(cluster.member(leader), leader, unused, EVERY_SECOND).runIfDue();
+                memberScheduler(cluster.member(leader), leader, unused, EVERY_SECOND)
+                        .runIfDue();
                 return !ScheduledBackupFolder.list(unused).isEmpty();
             });
             assertThat(ScheduledBackupFolder.list(unused).getFirst().number()).isEqualTo(2);
@@ -299,7 +308,9 @@ final class BackupSchedulerTest {
     }
 
     private BackupScheduler everySecond(TestServer server, String... settings) {
-        return scheduler(server, Stream.concat(Stream.of(EVERY_SECOND), Stream.of(settings)).toArray(String[]::new));
+        return scheduler(
+                server,
+                Stream.concat(Stream.of(EVERY_SECOND), Stream.of(settings)).toArray(String[]::new));
     }
 
     private void takeUntil(TestServer server, long number, String... settings) {
@@ -331,9 +342,15 @@ final class BackupSchedulerTest {
     }
 
     private TestServer restoreNewest() throws IOException {
-        String backup = backups().resolve(verified().findFirst().orElseThrow().toString()).toString();
+        String backup = backups()
+                .resolve(verified().findFirst().orElseThrow().toString())
+                .toString();
         assertThat(new CommandLine(new RootCliCommand())
-                        .execute("restore", backup, "--data", folder.resolve("restored").toString()))
+                        .execute(
+                                "restore",
+                                backup,
+                                "--data",
+                                folder.resolve("restored").toString()))
                 .isZero();
         return start("restored");
     }

@@ -56,7 +56,8 @@ final class PointInTimeRestoreTest {
             CompletableFuture<String> restoring =
                     CompletableFuture.supplyAsync(() -> restore("live", until, "before"), Thread.ofPlatform()::start);
             for (int i = 0; i < 3 || (i < 30 && !restoring.isDone()); i++) {
-                assertThat(live.redis("SETRANGE", "filler", "0", "x".repeat(1 << 20))).isEqualTo(1L << 20);
+                assertThat(live.redis("SETRANGE", "filler", "0", "x".repeat(1 << 20)))
+                        .isEqualTo(1L << 20);
                 var _ = live.persistence().snapshots().requestSnapshot().join();
             }
             assertThat(restoring.join())
@@ -133,7 +134,8 @@ final class PointInTimeRestoreTest {
         }
 
         assertThat(restore("live", until, "before")).startsWith("0 ");
-        assertThat(restore("live", until, "merged", "--group=1", "--nodes=n1@127.0.0.1:1")).startsWith("0 ");
+        assertThat(restore("live", until, "merged", "--group=1", "--nodes=n1@127.0.0.1:1"))
+                .startsWith("0 ");
 
         for (String data : List.of("before", "merged")) {
             assertThat(folder.resolve(data + "/history").toFile().list())
@@ -141,8 +143,10 @@ final class PointInTimeRestoreTest {
                     .containsExactlyInAnyOrderElementsOf(files);
             assertThat(synap("doctor", "--data=" + folder.resolve(data))).isEqualTo("0 ");
             try (TestServer restored = start(data)) {
-                assertThat(String.valueOf(restored.redis("XRANGE", "kept", "-", "+"))).contains("early");
-                assertThat(String.valueOf(restored.redis("XRANGE", "replayed", "-", "+"))).contains("middle");
+                assertThat(String.valueOf(restored.redis("XRANGE", "kept", "-", "+")))
+                        .contains("early");
+                assertThat(String.valueOf(restored.redis("XRANGE", "replayed", "-", "+")))
+                        .contains("middle");
                 assertThat(restored.redis("EXISTS", "dropped")).isEqualTo(0L);
             }
         }
@@ -158,7 +162,8 @@ final class PointInTimeRestoreTest {
     private static void appendAndSeal(TestServer server, String room, String value) {
         MigrationProbe probe = new MigrationProbe(server);
         int files = probe.stored().size();
-        assertThat(server.redis("XADD", room, "1-1", "data", value.repeat(1000))).isEqualTo("1-1");
+        assertThat(server.redis("XADD", room, "1-1", "data", value.repeat(1000)))
+                .isEqualTo("1-1");
         assertThat(server.redis("SCONFIGURE", room, "MEMORYBYTES", "1048576")).isEqualTo("EXISTS");
         SmallSealedRooms.sealWhole(server.node(), room);
         Eventually.until(() -> probe.stored().size() > files);
@@ -177,7 +182,9 @@ final class PointInTimeRestoreTest {
         assertThat(restore("absent", now, "target")).contains("there is no folder");
         assertThat(restore("", now, "target")).contains("contains no data of Synap");
         assertThat(restore("live", now, "target", live)).contains("both have shard group 1");
-        assertThat(synap("restore", live, "--until=noon", target)).startsWith("2 ").contains("'10m ago'");
+        assertThat(synap("restore", live, "--until=noon", target))
+                .startsWith("2 ")
+                .contains("'10m ago'");
         assertThat(synap("restore", live, live, target)).startsWith("2 ").contains("several sources need --until");
         assertThat(folder.resolve("target")).doesNotExist();
     }

@@ -80,10 +80,8 @@ final class ClusterErasureTest {
             var _ = MarkedData.awaitStored(folder.resolve(stopped), STRING);
             cluster.stop(stopped);
             marked.redis("DEL string");
-            Eventually.until(() -> cluster.request(leader, "GET", "/cluster", "")
-                    .join()
-                    .body()
-                    .contains("\"answers\":false"));
+            Eventually.until(() ->
+                    cluster.request(leader, "GET", "/cluster", "").join().body().contains("\"answers\":false"));
 
             assertThat(marked.send("POST", "/erasures", "").body())
                     .contains("CLUSTER_REFUSED", stopped + " is unreachable");

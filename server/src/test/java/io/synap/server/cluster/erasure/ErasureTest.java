@@ -57,7 +57,8 @@ final class ErasureTest {
 
             assertThat(StoredText.find(data, MARKS)).isEmpty();
             assertThat(server.persistence().manifest().manifest().snapshots()).hasSize(2);
-            assertThat(marked.send("POST", "/command", MarkedData.SESSION_REQUEST).body())
+            assertThat(marked.send("POST", "/command", MarkedData.SESSION_REQUEST)
+                            .body())
                     .contains("RESULT_FORGOTTEN");
         }
         try (TestServer server = start("data")) {
@@ -146,8 +147,8 @@ final class ErasureTest {
 
     /** On a busy machine an earlier step can exceed the patience, so this repeats the erasure. */
     private static void assertBlocked(DataDirectoryEraser eraser, String obstacle) {
-        Eventually.until(() -> String.valueOf(assertThatThrownBy(eraser::erase).actual())
-                .contains(obstacle));
+        Eventually.until(
+                () -> String.valueOf(assertThatThrownBy(eraser::erase).actual()).contains(obstacle));
     }
 
     @Test

@@ -71,7 +71,9 @@ final class ClusterPointInTimeRestoreTest {
                         .toList();
                 sources.forEach(source -> new MigrationProbe(source).snapshotTwice());
                 until = moment(CLUSTER_MARGIN_MILLIS);
-                assertThat(first.call(first.leader(), "kv.flushall", "{}").path("flushed").asInt())
+                assertThat(first.call(first.leader(), "kv.flushall", "{}")
+                                .path("flushed")
+                                .asInt())
                         .isEqualTo(2);
                 assertThat(admin.call("QPURGE", far.queue())).isInstanceOf(Long.class);
                 sources.forEach(source -> new MigrationProbe(source).snapshotTwice());
@@ -79,7 +81,8 @@ final class ClusterPointInTimeRestoreTest {
                 List<Path> directories = sources.stream()
                         .map(source -> source.persistence().directory())
                         .toList();
-                assertThat(restore(directories, until, folder.resolve("before"))).startsWith("0 ");
+                assertThat(restore(directories, until, folder.resolve("before")))
+                        .startsWith("0 ");
             }
         }
         try (TestServer restored = TestServer.restarting(
@@ -117,7 +120,8 @@ final class ClusterPointInTimeRestoreTest {
                             .isEqualTo(until == after ? List.of("apple", "pear") : List.of("apple"));
                 }
             }
-            assertThat(restore(folders("live/group2"), after, folder.resolve("part2"))).startsWith("0 ");
+            assertThat(restore(folders("live/group2"), after, folder.resolve("part2")))
+                    .startsWith("0 ");
             assertThat(restore(folders("live/group1"), after, folder.resolve("no"), "--group=1", "--nodes=n1@a:1"))
                     .contains("the folder of shard group 2 is missing");
             assertRestoredAsCluster(folders("live/group1", "part2"), after);
@@ -163,7 +167,8 @@ final class ClusterPointInTimeRestoreTest {
             assertThat(restore(List.of(backup), moment(CLUSTER_MARGIN_MILLIS), folder.resolve("refused")))
                     .contains("is outside the window");
             assertThat(restore(List.of(backup), idle, folder.resolve("idle"))).startsWith("0 ");
-            assertThat(restore(List.of(backup), settled, folder.resolve("settled"))).startsWith("0 ");
+            assertThat(restore(List.of(backup), settled, folder.resolve("settled")))
+                    .startsWith("0 ");
         }
         try (TestServer restored = TestServer.restarting(folder.resolve("settled"))) {
             assertThat(restored.redis("XLEN", "clicks/1")).isEqualTo(1L);
@@ -197,7 +202,8 @@ final class ClusterPointInTimeRestoreTest {
 
         for (String data : List.of("before", "merged")) {
             try (TestServer restored = TestServer.restarting(folder.resolve(data))) {
-                assertThat(restored.redis("EXISTS", "applied", "first", "second")).isEqualTo(3L);
+                assertThat(restored.redis("EXISTS", "applied", "first", "second"))
+                        .isEqualTo(3L);
             }
         }
     }

@@ -22,7 +22,8 @@ final class AuditCatalogueTest {
                     "apikey.remove user.create user.change user.remove role.set role.remove replay.delete",
                     "logs.revoke_share benchmark.start server.erase",
                     // Applications change single items, or end their own work, all the time.
-                    "queue.remove queue.redrivestop stream.xdel stream.redrive_stop group.leave hash.del key.restore key.sort",
+                    "queue.remove queue.redrivestop stream.xdel stream.redrive_stop group.leave hash.del key.restore"
+                            + " key.sort",
                     "connection.reset logs.undo_correction logs.undo_split logs.knowledge.undo_vote",
                     // Like RESTORE, it replaces one room only on request, and a copy has many steps.
                     "stream.sload",
@@ -44,8 +45,7 @@ final class AuditCatalogueTest {
         return DESTRUCTIVE_VERB.matcher(command.name()).find()
                 || (command.permission() == Permission.ADMIN && !command.has(RedisCommandFlag.READONLY))
                 || (command.isDangerous() && command.writes())
-                || command.routes().stream()
-                        .anyMatch(route -> route.method().equals("DELETE") && route.mutatesData());
+                || command.routes().stream().anyMatch(route -> route.method().equals("DELETE") && route.mutatesData());
     }
 
     @Test

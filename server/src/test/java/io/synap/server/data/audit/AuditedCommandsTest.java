@@ -77,7 +77,8 @@ final class AuditedCommandsTest {
 
     @Test
     void flushHasItsAddressAndARestoreTimeJustBeforeItsLogRecord() throws IOException {
-        String cursor = command("changes.read", "{}").at("/payload/metadata/cursor").asText();
+        String cursor =
+                command("changes.read", "{}").at("/payload/metadata/cursor").asText();
         redis("SET a 1", "FLUSHALL");
         JsonNode event = latest();
         // The feed has read the audit event when it returns a later change.
@@ -85,7 +86,8 @@ final class AuditedCommandsTest {
         Eventually.until(() -> command("changes.read", "{'cursor':'" + cursor + "'}")
                 .toString()
                 .contains("\"last\""));
-        JsonNode changes = command("changes.read", "{'cursor':'" + cursor + "'}").at("/payload/data");
+        JsonNode changes =
+                command("changes.read", "{'cursor':'" + cursor + "'}").at("/payload/data");
 
         assertThat(events()).containsExactly("kv.flushall {}");
         assertThat(event.path("address").asText()).isEqualTo("127.0.0.1");

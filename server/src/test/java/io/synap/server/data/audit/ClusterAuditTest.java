@@ -38,7 +38,8 @@ final class ClusterAuditTest {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String follower = cluster.followers().getFirst();
             var _ = cluster.call(follower, "queue.create", "{'queue':'mail'}");
-            try (RespClient client = new RespClient(connect(cluster.member(follower).respPort()), 60_000);
+            try (RespClient client =
+                            new RespClient(connect(cluster.member(follower).respPort()), 60_000);
                     Socket http = connect(cluster.member(follower).httpPort())) {
                 var _ = client.call("AUTH", ThreeVoterCluster.KEY);
                 assertThat(client.call("SET", "a", "1")).isEqualTo("OK");

@@ -20,7 +20,8 @@ abstract class FolderImportFixture extends RedisMigrationFixture {
     RedisSampleData data;
 
     void startServer(String directory, String... settings) throws IOException {
-        List<String> all = new ArrayList<>(List.of("persistence.dir=" + folder.resolve(directory), "metrics.host=false"));
+        List<String> all =
+                new ArrayList<>(List.of("persistence.dir=" + folder.resolve(directory), "metrics.host=false"));
         all.addAll(List.of(settings));
         use(keep(TestServer.start(all.toArray(String[]::new))));
     }
@@ -33,7 +34,8 @@ abstract class FolderImportFixture extends RedisMigrationFixture {
 
     /** Returns what the program has printed, with single spaces, and its exit code in brackets. */
     String synap(Object... arguments) {
-        List<String> words = Stream.concat(Stream.of(arguments), Stream.of("--server", "127.0.0.1:" + server.httpPort()))
+        List<String> words = Stream.concat(
+                        Stream.of(arguments), Stream.of("--server", "127.0.0.1:" + server.httpPort()))
                 .map(String::valueOf)
                 .toList();
         CliRun run = CliRun.of(Map.of(), words);

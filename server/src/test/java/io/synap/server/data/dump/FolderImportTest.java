@@ -95,8 +95,8 @@ final class FolderImportTest extends FolderImportFixture {
 
     @Test
     void expiredKeysAndRoomsAreCountedAndInternalRoomsAreNotCopied() throws IOException {
-        List<String> settings = List.of(
-                "persistence.dir=" + folder.resolve("old"), "http.port=0", "resp.port=0", "replication.port=0");
+        List<String> settings =
+                List.of("persistence.dir=" + folder.resolve("old"), "http.port=0", "resp.port=0", "replication.port=0");
         Clock yesterday = Clock.offset(Clock.systemUTC(), Duration.ofDays(-1));
         use(keep(TestServer.start(SynapConfig.load(null, Map.of(), settings), yesterday)));
         data.run("SET lasting 1", "SET brief 1", "XADD room 1-1 f 1");
@@ -109,7 +109,9 @@ final class FolderImportTest extends FolderImportFixture {
                 .contains("keys 1", "expired 2")
                 .endsWith("left_out 0 [0]");
         assertThat(data.keys()).containsOnly("lasting");
-        assertThat(server.ask("GET /api/v1/streams/synap-audit-2").path("http_status").asInt())
+        assertThat(server.ask("GET /api/v1/streams/synap-audit-2")
+                        .path("http_status")
+                        .asInt())
                 .isEqualTo(404);
     }
 
@@ -321,7 +323,9 @@ final class FolderImportTest extends FolderImportFixture {
         Path backup = backUp();
         startServer("data", "auth.audit_room=trail");
 
-        assertThat(importFolder(backup, "--keys * --replace")).contains("rooms 1").endsWith("left_out 0 [0]");
+        assertThat(importFolder(backup, "--keys * --replace"))
+                .contains("rooms 1")
+                .endsWith("left_out 0 [0]");
     }
 
     @Test
@@ -349,9 +353,15 @@ final class FolderImportTest extends FolderImportFixture {
         startServer("data");
         Path empty = Files.createDirectory(folder.resolve("empty"));
 
-        assertThat(importFolder(empty, "--replace")).contains("select what to copy").endsWith("[2]");
-        assertThat(importFolder(folder.resolve("typo"), "--all")).contains("is not a folder").endsWith("[2]");
-        assertThat(importFolder(empty, "--all")).contains("neither a data folder nor a backup").endsWith("[1]");
+        assertThat(importFolder(empty, "--replace"))
+                .contains("select what to copy")
+                .endsWith("[2]");
+        assertThat(importFolder(folder.resolve("typo"), "--all"))
+                .contains("is not a folder")
+                .endsWith("[2]");
+        assertThat(importFolder(empty, "--all"))
+                .contains("neither a data folder nor a backup")
+                .endsWith("[1]");
         assertThat(empty).isEmptyDirectory();
     }
 }

@@ -104,7 +104,8 @@ final class RoomLoadCommandTest extends FolderImportFixture {
         for (int i = 0; i < loads.size(); i++) {
             String room = "copy" + i;
             String epoch = startLoad(room);
-            String replies = ours.call("SLOAD", room, "EVENTS", epoch, loads.get(i).getFirst())
+            String replies = ours.call(
+                            "SLOAD", room, "EVENTS", epoch, loads.get(i).getFirst())
                     + ours.call("SLOAD", room, "GROUP", epoch, loads.get(i).getLast());
             assertThat(replies).matches("(\\+OK\r\n|-.*(malformed|at most).*\r\n){2}");
             refused += replies.contains("-") ? 1 : 0;

@@ -43,7 +43,8 @@ final class QueueFolderImportTest {
     }
 
     private String importQueue(TestServer server, String arguments) {
-        List<String> words = new ArrayList<>(List.of("import", "folder", folder.resolve("before").toString()));
+        List<String> words = new ArrayList<>(
+                List.of("import", "folder", folder.resolve("before").toString()));
         String options = "-o json --server 127.0.0.1:%d --resp 127.0.0.1:%d --queue %s";
         words.addAll(List.of(options.formatted(server.httpPort(), server.respPort(), arguments)
                 .split(" ", -1)));
@@ -96,8 +97,7 @@ final class QueueFolderImportTest {
             assertThat(importQueue(server, "q"))
                     .contains("\"messages\":3", "\"messages_present\":1", "\"dead_letters\":1", "\"left_out\":0");
 
-            assertThat(storedMessages(server))
-                    .isEqualTo(before);
+            assertThat(storedMessages(server)).isEqualTo(before);
             assertThat(ask(server, "GET ~").at("/settings/max_depth").asInt()).isEqualTo(60);
             assertThat(receive(server)).containsExactly("first", "newer");
         }
@@ -168,7 +168,9 @@ final class QueueFolderImportTest {
                     .doesNotContain(ids.getFirst());
 
             ask(server, "DELETE /api/v1/jobs/mail");
-            assertThat(importQueue(server, JOB_QUEUE)).contains("no such job type").endsWith("[1]");
+            assertThat(importQueue(server, JOB_QUEUE))
+                    .contains("no such job type")
+                    .endsWith("[1]");
         }
     }
 

@@ -46,8 +46,8 @@ final class QueueImportCommandTest {
     }
 
     private static Value send(SynapClient client, byte[] batch) {
-        return Caller.await(
-                client.command("queue.import", Arguments.none().text("queue", "q").bytes("payload", batch)));
+        return Caller.await(client.command(
+                "queue.import", Arguments.none().text("queue", "q").bytes("payload", batch)));
     }
 
     @Test
