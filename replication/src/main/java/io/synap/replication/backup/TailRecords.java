@@ -53,7 +53,7 @@ final class TailRecords {
         List<Part> parts = new ArrayList<>();
         for (int i = 0; i < record.count(); i++) {
             long operation = record.operation(i);
-            byte[] encoded = RawMemory.toArray(operation, (int) EncodedOperation.length(operation));
+            byte[] encoded = RawMemory.toArray(operation, EncodedOperation.length(operation));
             parts.add(new Part(record.shard(i), record.sequence(i), Bytes.of(encoded)));
             sequences[record.shard(i)] = record.sequence(i);
         }

@@ -11,7 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -65,12 +65,12 @@ final class MergedFileView extends ForwardingFileStore {
     @Override
     public List<String> list(Path folder) throws IOException {
         if (folder.equals(directory)) {
-            SortedSet<String> names = new TreeSet<>(super.list(folder));
+            NavigableSet<String> names = new TreeSet<>(super.list(folder));
             archive.names().stream().filter(MergedFileView::isArchivable).forEach(names::add);
             return List.copyOf(names);
         }
         if (folder.equals(liveHistory)) {
-            SortedSet<String> names = new TreeSet<>(super.exists(folder) ? super.list(folder) : List.of());
+            NavigableSet<String> names = new TreeSet<>(super.exists(folder) ? super.list(folder) : List.of());
             archive.historyFiles().forEach(file -> names.add(file.id()));
             return List.copyOf(names);
         }

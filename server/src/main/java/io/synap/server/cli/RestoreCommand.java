@@ -24,6 +24,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -51,7 +52,7 @@ final class RestoreCommand implements Callable<Integer> {
     private static final int ATTEMPTS_MAX = 3;
 
     private final FileStore files = new DiskFileStore();
-    private final Clock clock = Clock.systemDefaultZone();
+    private final Clock clock = Clock.system(ZoneId.systemDefault());
 
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();

@@ -45,9 +45,9 @@ final class QueueFolderImportTest {
     private String importQueue(TestServer server, String arguments) {
         List<String> words = new ArrayList<>(
                 List.of("import", "folder", folder.resolve("before").toString()));
-        String options = "-o json --server 127.0.0.1:%d --resp 127.0.0.1:%d --queue %s";
-        words.addAll(List.of(options.formatted(server.httpPort(), server.respPort(), arguments)
-                .split(" ", -1)));
+        String options = "-o json --server 127.0.0.1:%d --resp 127.0.0.1:%d --queue %s"
+                .formatted(server.httpPort(), server.respPort(), arguments);
+        words.addAll(List.of(options.split(" ", -1)));
         CliRun run = CliRun.of(Map.of(), words);
         return run.printed() + "[" + run.exitCode() + "]";
     }
