@@ -34,6 +34,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.tiering.HistoryFolder;
 import io.synap.replication.tiering.RequiredHistoryFileList;
+import io.synap.replication.undo.UndoFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -68,9 +69,9 @@ final class BackupCopyJob {
         void run(Path file, Step step) throws IOException;
     }
 
-    /** Further files that the next start needs. */
+    /** Further files that the next start or a restore needs. */
     private static final List<String> EXTRA_FILES =
-            List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredHistoryFileList.NAME);
+            List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredHistoryFileList.NAME, UndoFolder.CLOCK_OFFSETS);
 
     private static final int LISTED_WARNINGS_MAX = 10;
 
@@ -163,7 +164,7 @@ final class BackupCopyJob {
         copyIfPresent(RequiredHistoryFileList.NAME);
     }
 
-    /** Copies the snapshots, the log up to {@code end}, the clock and the feature level. */
+    /** Copies the snapshots, the log up to {@code end}, the clock with its offsets, and the feature level. */
     void copyDataFiles(List<SnapshotInfo> snapshots, List<Long> segments, WalPosition end) throws IOException {
         for (SnapshotInfo snapshot : snapshots) {
             copyFile(snapshot.fileName(), Long.MAX_VALUE);
@@ -176,6 +177,11 @@ final class BackupCopyJob {
         }
         copyIfPresent(PersistedClock.NAME);
         copyIfPresent(FeatureLevelFile.NAME);
+        if (files.exists(source.resolve(UndoFolder.CLOCK_OFFSETS))) {
+            files.createDirectories(target.resolve(UndoFolder.NAME));
+            copyFile(UndoFolder.CLOCK_OFFSETS, Long.MAX_VALUE);
+            files.syncDirectory(target.resolve(UndoFolder.NAME));
+        }
     }
 
     private void copyIfPresent(String name) throws IOException {
@@ -404,7 +410,9 @@ final class BackupCopyJob {
             }
             files.delete(targetHistory.path(fileId));
         }
-        if (!wasInterrupted) {
+        if (wasInterrupted) {
+            UndoFolder.discard(files, target);
+        } else {
             files.create(unfinishedMarker()).close();
         }
         files.syncDirectory(target);

@@ -18,6 +18,7 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.undo.UndoFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -94,9 +95,9 @@ public final class BackupExport implements Closeable {
             }
         }
         openFile(WalSegmentNames.path(directory, end.segment()), end.offset());
-        for (String name : List.of(PersistedClock.NAME, FeatureLevelFile.NAME)) {
+        for (String name : List.of(PersistedClock.NAME, FeatureLevelFile.NAME, UndoFolder.CLOCK_OFFSETS)) {
             if (files.exists(directory.resolve(name))) {
-                openFile(directory.resolve(name), WHOLE_FILE);
+                openFiles.add(new OpenFile(name, files.openForReading(directory.resolve(name)), WHOLE_FILE));
             }
         }
         historyFiles.addAll(persistence.historyFiles().filesNeededSinceNewestSnapshot());

@@ -12,6 +12,7 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.tiering.HistoryFolder;
 import io.synap.replication.tiering.RequiredHistoryFileList;
+import io.synap.replication.undo.UndoFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -74,6 +75,9 @@ final class BackupReceiver implements Closeable {
         if (!BackupCopyJob.isDataFile(name)) {
             throw new IOException("the server has sent the unknown file '" + name + "'; use the version of the server");
         }
+        if (name.equals(UndoFolder.CLOCK_OFFSETS)) {
+            files.createDirectories(target.resolve(UndoFolder.NAME));
+        }
         return target.resolve(name);
     }
 
@@ -92,6 +96,9 @@ final class BackupReceiver implements Closeable {
         StorageManifest received = manifest;
         if (received == null) {
             throw new IOException("the server has sent no manifest for " + target);
+        }
+        if (files.exists(target.resolve(UndoFolder.CLOCK_OFFSETS))) {
+            files.syncDirectory(target.resolve(UndoFolder.NAME));
         }
         if (!historyFiles.isEmpty()) {
             history.sync();

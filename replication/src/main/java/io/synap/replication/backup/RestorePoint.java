@@ -1,5 +1,6 @@
 package io.synap.replication.backup;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.doctor.ShardMetadataReader;
 import io.synap.replication.files.FileStore;
@@ -7,7 +8,10 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -25,7 +29,7 @@ public final class RestorePoint {
     record Limits(List<String> gaps, List<String> warnings, boolean isAppliedOnly) {}
 
     /** A view in which archived files have their original paths. */
-    final FileStore files;
+    final HoldingFileStore files;
 
     final StorageManifest manifest;
 
@@ -39,7 +43,7 @@ public final class RestorePoint {
     private final ShardMetadataReader metadata;
 
     RestorePoint(
-            FileStore files,
+            HoldingFileStore files,
             Path folder,
             StorageManifest manifest,
             RepairPlan content,
@@ -69,7 +73,7 @@ public final class RestorePoint {
             check.markIncomplete(backup.describeChanged(part));
         }
         return new RestorePoint(
-                files,
+                new HoldingFileStore(files),
                 folder,
                 ManifestFile.read(files, folder),
                 content,
@@ -77,6 +81,53 @@ public final class RestorePoint {
                 new TailRecords(content.keptSequences()),
                 ShardMetadataReader.of(files, folder, content),
                 check.limits());
+    }
+
+    /**
+     * Opens the files of the points, because a copy onto a server's disk makes that server shrink its archive. The caller
+     * must {@link #release} them.
+     */
+    static void hold(List<RestorePoint> points) throws IOException {
+        try {
+            // Half of the free file descriptors stay for the copy.
+            long historyFilesMax = freeDescriptors() / 2 / points.size();
+            for (RestorePoint point : points) {
+                point.holdFiles(historyFilesMax);
+            }
+        } catch (IOException e) {
+            release(points);
+            throw e;
+        }
+    }
+
+    private static long freeDescriptors() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+                ? Math.max(0, system.getMaxFileDescriptorCount() - system.getOpenFileDescriptorCount())
+                : Long.MAX_VALUE;
+    }
+
+    private void holdFiles(long historyFilesMax) throws IOException {
+        if (content.base().isPresent()) {
+            files.hold(content.base().get().path(folder));
+        }
+        for (long number : segments) {
+            files.hold(WalSegmentNames.path(folder, number));
+        }
+        HistoryFolder history = new HistoryFolder(files, folder);
+        for (var fileId : history.list().stream().limit(historyFilesMax).toList()) {
+            try {
+                files.hold(history.path(fileId));
+            } catch (NoSuchFileException _) {
+                // The file has just expired. The replay reports it if the state refers to it.
+            }
+        }
+    }
+
+    /** Closes the files that {@link RestorePointFinder} has opened. */
+    public static void release(List<RestorePoint> points) throws IOException {
+        for (RestorePoint point : points) {
+            point.files.release();
+        }
     }
 
     public Path folder() {

@@ -12,7 +12,6 @@ import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.tiering.HistoryFolder;
 import io.synap.replication.tiering.RequiredHistoryFileList;
-import io.synap.replication.undo.ClockOffsetsCopier;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +58,6 @@ public final class RestorePointCopier {
                 job.discardAndFailIfIncomplete(allowsIncomplete);
                 copyFiles(machine);
                 job.discardAndFailIfIncomplete(allowsIncomplete);
-                ClockOffsetsCopier.copy(files, point.folder(), target);
                 return writeManifest();
             } catch (IOException e) {
                 job.discardIfDiskFull(e);

@@ -3,6 +3,7 @@ package io.synap.replication.backup;
 import io.synap.protocol.oplog.Incarnations;
 import io.synap.protocol.text.Times;
 import io.synap.replication.DataDirectory;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.BackupInventoryFile;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.doctor.ShardMetadataReader;
@@ -14,18 +15,22 @@ import io.synap.replication.log.WalScanResult;
 import io.synap.replication.log.WalScanner;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.RaftLogTail;
+import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.undo.UndoBase;
 import io.synap.replication.undo.UndoSource;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Finds the state of a folder at a point in time. Confined to one thread; used once. It takes no lock and changes no
@@ -41,6 +46,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class RestorePointFinder {
     /** A running server can extend its log, or delete a file, between two reads. */
     private static final int ATTEMPTS_MAX = 3;
+
+    /** Even an idle leader appends an entry about once a second. A member that gets none for this long is cut off. */
+    private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /**
      * The result of a scan up to the time.
@@ -66,7 +76,7 @@ public final class RestorePointFinder {
     }
 
     private final UndoSource source;
-    private final FileStore files;
+    private final HoldingFileStore files;
     private final Path folder;
     private final long untilWallMillis;
     private final long untilStateMillis;
@@ -79,7 +89,7 @@ public final class RestorePointFinder {
 
     private RestorePointFinder(UndoSource source, Path folder, long untilMillis, Clock clock, boolean isLastAttempt) {
         this.source = source;
-        this.files = source.files();
+        this.files = new HoldingFileStore(source.files());
         this.folder = folder;
         this.untilWallMillis = untilMillis;
         this.untilStateMillis = source.stateMillisAt(untilMillis);
@@ -89,6 +99,7 @@ public final class RestorePointFinder {
 
     /**
      * Finds the states of data directories and backups, in their order. A cluster backup stands for all its parts.
+     * The caller must {@linkplain RestorePoint#release release} them.
      *
      * @param untilMillis the wall time of the last millisecond that is included
      * @param clock its zone is that of the messages
@@ -108,7 +119,9 @@ public final class RestorePointFinder {
                 searches.add(() -> find(files, folder, untilMillis, clock, Long.MIN_VALUE));
             }
         }
-        return ParallelSteps.callAll(searches);
+        List<RestorePoint> points = ParallelSteps.callAll(searches);
+        RestorePoint.hold(points);
+        return points;
     }
 
     /** The log of an idle group ends long before the backup, so the latest record of any part tells its time. */
@@ -128,9 +141,11 @@ public final class RestorePointFinder {
         DataDirectory.refuseUnfinished(folder, files);
         for (int attempt = 1; ; attempt++) {
             boolean isLast = attempt == ATTEMPTS_MAX;
+            // The files that are listed afterwards have all writes until this time.
+            long nowMillis = clock.millis();
             try {
                 return new RestorePointFinder(UndoSource.open(files, folder), folder, untilMillis, clock, isLast)
-                        .find(backupMillis);
+                        .find(backupMillis, nowMillis);
             } catch (DamagedLogException | NoSuchFileException e) {
                 if (isLast) {
                     throw e;
@@ -148,19 +163,19 @@ public final class RestorePointFinder {
     }
 
     /** @param backupMillis the earliest time at which a backup is known to have been taken */
-    private RestorePoint find(long backupMillis) throws IOException {
+    private RestorePoint find(long backupMillis, long nowMillis) throws IOException {
         boolean isBackup = source.manifest().isCopy();
         boolean isFollower = AppliedIndex.isMember(files, folder) || ReplicaOfState.wasReplica(files, folder);
-        long endMillis = isBackup ? Math.max(backupMillis, endOfBackup(source)) : clock.millis();
+        long endMillis = isBackup ? Math.max(backupMillis, endOfBackup(source)) : nowMillis;
         Cut cut = findCut().orElse(null);
-        if (cut == null || (!cut.hasLaterRecord() && untilWallMillis > Math.max(endMillis, clock.millis()))) {
+        if (cut == null || (!cut.hasLaterRecord() && untilWallMillis > Math.max(endMillis, nowMillis))) {
             throw new IOException(describeOutsideWindow(endMillis));
         }
         TailRecords tail = new TailRecords(cut.scan().sequences());
         if (!cut.hasLaterRecord() && isBackup) {
             checkEndOfBackup(cut, endMillis);
-        } else if (!cut.hasLaterRecord() && isFollower && !readRaftTail(tail)) {
-            checkEndOfFollower(cut);
+        } else if (!cut.hasLaterRecord() && isFollower && !awaitLaterRaftEntry(cut, tail)) {
+            gaps.add(describeEndOfFollower(cut));
         }
         tail.visit(cut.metadata());
         if (cut.hasLaterRecord()) {
@@ -181,7 +196,7 @@ public final class RestorePointFinder {
         return new RestorePoint(files, folder, source.manifest(), content, segments, tail, cut.metadata(), limits);
     }
 
-    /** Returns the cut with the newest base that lies within it; empty if the time is before the window. */
+    /** Returns the cut with the newest intact base that lies within it; empty if the time is before the window. */
     private Optional<Cut> findCut() throws IOException {
         if (source.earliestWallMillis().isEmpty()) {
             throw new IOException(folder + " is damaged: it has no snapshot with the log after it");
@@ -189,15 +204,37 @@ public final class RestorePointFinder {
         if (untilWallMillis < source.earliestWallMillis().getAsLong()) {
             return Optional.empty();
         }
+        List<String> damage = new ArrayList<>();
         for (UndoBase base : source.bases().reversed()) {
             if (base.stateMillis() <= untilStateMillis) {
                 Cut cut = scan(base);
-                if (base.sequences().isWithin(cut.scan().sequences()) && !splitsTrimmedRecord(cut)) {
+                if (base.sequences().isWithin(cut.scan().sequences())
+                        && !splitsTrimmedRecord(cut)
+                        && isUsable(base, damage)) {
+                    damage.forEach(problem -> warnings.add(problem + "; the restore has used an older state"));
                     return Optional.of(cut);
                 }
             }
         }
+        if (!damage.isEmpty()) {
+            throw new IOException(damage.getFirst());
+        }
         return Optional.empty();
+    }
+
+    /** Verifies a snapshot that an older base can replace. The oldest one is verified only when it is copied or loaded. */
+    private boolean isUsable(UndoBase base, List<String> damage) throws IOException {
+        if (base.snapshot().isEmpty() || base.equals(source.bases().getFirst())) {
+            return true;
+        }
+        Path path = base.snapshot().get().path(folder);
+        try (SnapshotReader snapshot = new SnapshotReader(files, path)) {
+            snapshot.verify();
+            return true;
+        } catch (CorruptDataException e) {
+            damage.add(path + " is damaged: " + e.problem());
+            return false;
+        }
     }
 
     private Cut scan(UndoBase base) throws IOException {
@@ -244,7 +281,27 @@ public final class RestorePointFinder {
         }
     }
 
-    /** Adds the Raft entries up to the time that a member has not applied. Returns whether a later record follows. */
+    /** Returns whether the Raft log proves that a follower has all writes until the time. It waits for a running member. */
+    private boolean awaitLaterRaftEntry(Cut cut, TailRecords tail) throws IOException {
+        boolean mayGrow =
+                AppliedIndex.isMember(files, folder) && !(cut.scan().endState() instanceof WalEndState.Closed);
+        long startNanos = System.nanoTime();
+        while (!readRaftTail(tail)) {
+            if (!mayGrow || !gaps.isEmpty() || System.nanoTime() - startNanos > LEADER_TIMEOUT.toNanos()) {
+                return false;
+            }
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException("interrupted during a restore");
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+        return true;
+    }
+
+    /**
+     * Adds the Raft entries up to the time that a member has not applied. Returns whether a later entry follows, which can
+     * be the digest of an idle leader.
+     */
     private boolean readRaftTail(TailRecords tail) throws IOException {
         AtomicBoolean hasLaterRecord = new AtomicBoolean();
         RaftLogTail.Summary summary = RaftLogTail.read(files, folder, tail.sequences(), record -> {
@@ -258,26 +315,25 @@ public final class RestorePointFinder {
             warnings.add("the last writes of " + folder + " come from its Raft log, and may include some that were"
                     + " never acknowledged");
         }
-        if (!hasLaterRecord.get() && !summary.damage().isEmpty()) {
+        boolean hasLaterEntry = hasLaterRecord.get() || summary.timeMillis() > untilStateMillis;
+        if (!hasLaterEntry && !summary.damage().isEmpty()) {
             String problem = folder + ": " + summary.warnings().getLast();
             if (!isLastAttempt) {
                 throw new DamagedLogException(problem);
             }
             gaps.add(problem);
         }
-        return hasLaterRecord.get();
+        return hasLaterEntry;
     }
 
-    /** Without a later record, the files of a member or a replica do not tell idleness from a lost connection. */
-    private void checkEndOfFollower(Cut cut) {
+    /** Without a later entry, the files of a member or a replica do not tell idleness from a lost connection. */
+    private String describeEndOfFollower(Cut cut) {
         if (cut.scan().endState() instanceof WalEndState.Closed && cut.closedMillis() < untilWallMillis) {
-            gaps.add(describeOutsideWindow(cut.closedMillis())
-                    + ", when its server has stopped; other servers may have later writes");
-        } else {
-            isAppliedOnly = true;
-            warnings.add(folder + " has no write after that time. If its server was down or cut off then, restore from"
-                    + " the folder of the leader or the primary");
+            return describeOutsideWindow(cut.closedMillis())
+                    + ", when its server has stopped; other servers may have later writes";
         }
+        return folder + " has nothing after that time, so it lacks acknowledged writes if its server was down or cut"
+                + " off. Restore from the folder of the primary, or of a running member that has a leader";
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,7 +57,13 @@ public final class UndoArchive implements AutoCloseable {
     private long oldestBaseNumber;
 
     private long earliestStateMillis;
-    private long lastReadingMillis;
+
+    /** The latest state time that is certain to have passed. */
+    private long passedMillis;
+
+    /** The state time until which the offsets are known. A later change of the offset can reach back to it. */
+    private long offsetsKnownMillis;
+
     private ClockOffsets offsets;
     private ClockOffsets storedOffsets;
     private int pollsSinceScan;
@@ -85,13 +92,14 @@ public final class UndoArchive implements AutoCloseable {
      */
     public synchronized void onRecovered(ManifestStore liveManifest, long latestDataMillis) {
         manifest = liveManifest;
-        lastReadingMillis = latestDataMillis;
+        passedMillis = latestDataMillis;
+        offsetsKnownMillis = latestDataMillis;
     }
 
-    /** Runs {@link #maintain} now, and then once a second until the archive is closed. */
-    public void start(Supplier<ClusterTime> clock) {
-        maintainOrLog(clock);
-        thread = Thread.ofPlatform().name("synap-undo").start(() -> run(clock));
+    /** Runs {@link #maintain(long, ClusterTime)} now, and then once a second until the archive is closed. */
+    public void start(LongSupplier confirmedMillis, Supplier<ClusterTime> clock) {
+        maintainOrLog(confirmedMillis, clock);
+        thread = Thread.ofPlatform().name("synap-undo").start(() -> run(confirmedMillis, clock));
     }
 
     /** Sets the limits for the next maintenance. */
@@ -106,11 +114,23 @@ public final class UndoArchive implements AutoCloseable {
                 current.isOff() ? OptionalLong.empty() : earliestWallMillis, bytes, current.windowMillis());
     }
 
-    /** Records the offset of the wall clock, and enforces the limits. */
-    public synchronized void maintain(ClusterTime now) throws IOException {
-        offsets =
-                offsets.withReading(lastReadingMillis, now.stateMillis(), now.shownAheadMillis(), earliestStateMillis);
-        lastReadingMillis = now.stateMillis();
+    /** Maintains the archive of a server that determines the offset of the wall clock itself. */
+    public void maintain(ClusterTime now) throws IOException {
+        maintain(now.stateMillis(), now);
+    }
+
+    /**
+     * Records the offset of the wall clock, and enforces the limits. An estimated time can be far ahead, so it is ignored.
+     *
+     * @param confirmedMillis the state time at which the leader or the primary has last confirmed the offset
+     */
+    public synchronized void maintain(long confirmedMillis, ClusterTime now) throws IOException {
+        if (!now.estimated()) {
+            passedMillis = now.stateMillis();
+            offsets =
+                    offsets.withReading(offsetsKnownMillis, passedMillis, now.shownAheadMillis(), earliestStateMillis);
+            offsetsKnownMillis = Math.min(Math.max(offsetsKnownMillis, confirmedMillis), passedMillis);
+        }
         if (++pollsSinceScan >= POLLS_PER_SCAN) {
             archived.invalidate();
             pollsSinceScan = 0;
@@ -209,19 +229,19 @@ public final class UndoArchive implements AutoCloseable {
 
     // --- Maintenance ---
 
-    private void run(Supplier<ClusterTime> clock) {
+    private void run(LongSupplier confirmedMillis, Supplier<ClusterTime> clock) {
         try {
             while (!closed.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                maintainOrLog(clock);
+                maintainOrLog(confirmedMillis, clock);
             }
         } catch (InterruptedException e) {
             LOG.warn("the thread of the undo archive was interrupted; no archived file expires any more", e);
         }
     }
 
-    private synchronized void maintainOrLog(Supplier<ClusterTime> clock) {
+    private synchronized void maintainOrLog(LongSupplier confirmedMillis, Supplier<ClusterTime> clock) {
         try {
-            maintain(clock.get());
+            maintain(confirmedMillis.getAsLong(), clock.get());
             consecutiveFailures = 0;
         } catch (IOException | RuntimeException e) {
             if (++consecutiveFailures == 2) {
@@ -267,7 +287,7 @@ public final class UndoArchive implements AutoCloseable {
         UndoChain chain = archived.chain(manifest == null ? null : manifest.manifest());
         UndoRetention retention = new UndoRetention(limits, chain, archived.segmentBytes(), archived.historyBytes());
         bytes = retention.bytesOf(chain.bases());
-        List<UndoBase> kept = retention.keptBases(oldestBaseNumber, lastReadingMillis, availableBytes(directory));
+        List<UndoBase> kept = retention.keptBases(oldestBaseNumber, passedMillis, availableBytes(directory));
         if (kept.isEmpty()) {
             earliestWallMillis = OptionalLong.empty();
             throw new IOException("no snapshot with its log is intact");

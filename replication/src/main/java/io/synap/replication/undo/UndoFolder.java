@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
 public final class UndoFolder {
     public static final String NAME = "undo";
 
+    /** The path of the clock's offsets in a data directory. A copy needs them to convert wall times as its source does. */
+    public static final String CLOCK_OFFSETS = NAME + "/" + ClockOffsets.NAME;
+
     private static final Pattern HISTORY_NAME = Pattern.compile("(\\d{16})-([0-9a-f]{32})");
 
     /**

@@ -60,7 +60,7 @@ record UndoRetention(
 
     /**
      * The automatic limit follows the largest base and not the present data, because after a flush the archive must
-     * still hold the data from before it.
+     * still hold the data from before it. History files are part of that data, although no snapshot contains them.
      */
     private long bytesMax(long availableBytes) {
         long nextSnapshotBytes =
@@ -71,7 +71,8 @@ record UndoRetention(
         }
         long largestBytes =
                 chain.bases().stream().mapToLong(UndoBase::bytes).max().orElse(0);
-        return Math.min(Math.max(AUTO_BYTES_MIN, AUTO_SNAPSHOTS * largestBytes), spareBytes / 2);
+        long wantedBytes = Math.max(AUTO_BYTES_MIN, AUTO_SNAPSHOTS * largestBytes) + sum(historyBytes);
+        return Math.min(wantedBytes, spareBytes / 2);
     }
 
     private boolean canDropOldest(List<UndoBase> bases) {

@@ -8,9 +8,13 @@ import io.synap.replication.AwaitConditions;
 import io.synap.replication.FakeStateMachine;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.TestNode;
+import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.ForwardingFileStore;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ShardSequenceVector;
@@ -26,12 +30,14 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -299,5 +305,89 @@ final class RestorePointTest {
         assertThat(files.list(RESTORED)).contains("UNFINISHED").isSubsetOf("UNFINISHED", "LOCK");
         files.fillUpFor(_ -> false);
         assertThat(restore(TestNode.DIRECTORY, until, RESTORED).isComplete()).isTrue();
+    }
+
+    @Test
+    void backupsConvertATimeBeforeAStepOfTheClockAsTheirSourceDoes() throws IOException {
+        Path exported = Path.of("/exported");
+        long until;
+        try (TestNode node = start(TestNode.DIRECTORY)) {
+            var _ = write(node, "first");
+            until = write(node, "second");
+            var _ = write(node, "dropped");
+            node.persistence().undo().maintain(new ClusterTime(START + 1000, -60_000, -60_000));
+            new PersistedClock("", 0, -60_000).write(files, TestNode.DIRECTORY);
+            try (BackupExport export = BackupExport.open(node.persistence());
+                    BackupReceiver receiver = new BackupReceiver(files, exported)) {
+                for (long number = 0; export.read(number).isPresent(); number++) {
+                    receiver.write(export.read(number).orElseThrow());
+                }
+                assertThat(receiver.finish().isComplete()).isTrue();
+            }
+        }
+        var _ = BackupCreator.create(TestNode.DIRECTORY, files, BACKUP);
+        pass(Duration.ofMinutes(2));
+
+        assertThat(restore(BACKUP, until, RESTORED).sequences().total()).isEqualTo(2);
+        assertThat(restore(exported, until, Path.of("/other")).sequences().total())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void restoreSurvivesThatTheServerDeletesItsFiles() throws IOException {
+        try (TestNode node = start(TestNode.DIRECTORY)) {
+            long until = 0;
+            for (int i = 0; i < 5; i++) {
+                until = i == 1 ? write(node, "kept") : until;
+                var _ = write(node, "other");
+                node.log().requestSegmentRoll();
+                var _ = node.persistence().snapshots().requestSnapshot().join();
+            }
+            pass(Duration.ofMinutes(1));
+            List<RestorePoint> points = RestorePointFinder.find(files, List.of(TestNode.DIRECTORY), until, clock);
+
+            node.persistence().undo().clear();
+
+            BackupReport report = new RestorePointCopier(files, points.getFirst(), RESTORED, clock, new Random(1))
+                    .restore(new FakeStateMachine(), /* allowsIncomplete= */ false);
+            RestorePoint.release(points);
+            assertThat(report.content().base()).isPresent();
+            assertThat(report.sequences().total()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void olderBaseReplacesADamagedSnapshot() throws IOException {
+        long until;
+        Path snapshot;
+        try (TestNode node = start(TestNode.DIRECTORY)) {
+            var _ = write(node, "in the snapshot");
+            snapshot = node.persistence().snapshots().requestSnapshot().join().path(TestNode.DIRECTORY);
+            until = write(node, "kept");
+        }
+        files.flip(snapshot, 8L * new String(files.content(snapshot), StandardCharsets.ISO_8859_1).indexOf("in the"));
+        pass(Duration.ofMinutes(1));
+
+        BackupReport report = restore(TestNode.DIRECTORY, until, RESTORED);
+
+        assertThat(report.describe()).contains("2 operations").endsWith("verified");
+        assertThat(report.warnings()).singleElement().asString().startsWith(snapshot + " is damaged");
+    }
+
+    @Test
+    void timeThatPassesDuringTheScanIsStillInTheFuture() throws IOException {
+        start(TestNode.DIRECTORY).close();
+        AtomicLong nowMillis = new AtomicLong(START);
+        Clock moving = ((InstantSource) () -> Instant.ofEpochMilli(nowMillis.get())).withZone(ZoneOffset.UTC);
+        FileStore slow = new ForwardingFileStore(files) {
+            @Override
+            public FileHandle openForReading(Path file) throws IOException {
+                nowMillis.addAndGet(1000);
+                return super.openForReading(file);
+            }
+        };
+
+        assertThatThrownBy(() -> RestorePointFinder.find(slow, List.of(TestNode.DIRECTORY), START + 500, moving))
+                .hasMessageContaining("is outside the window");
     }
 }

@@ -166,7 +166,8 @@ final class ArchivingNode implements AutoCloseable {
                 state.replay(shard, sequence, time, operation);
             }
         });
-        assertThat(scanner.scan(source.segmentsFrom(base)).endState()).isNotInstanceOf(WalEndState.Broken.class);
+        assertThat(scanner.scanUntil(source.segmentsFrom(base), untilMillis).endState())
+                .isNotInstanceOf(WalEndState.Broken.class);
         return state.content(SHARD);
     }
 

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
@@ -324,6 +325,8 @@ final class UndoArchiveTest {
     void sourceFollowsFilesThatTheServerMovesMeanwhile() throws IOException {
         try (ArchivingNode server = new ArchivingNode(files, DAY)) {
             server.run(4, HOUR);
+            // Later records end each scan. The source does not know the segments that are added after it was opened.
+            server.write();
             UndoSource source = UndoSource.open(files, DIRECTORY);
             for (int i = 0; i < 3; i++) {
                 server.node().log().requestSegmentRoll();
@@ -378,6 +381,35 @@ final class UndoArchiveTest {
             assertThat(source.stateMillisAt(beforeMillis)).isEqualTo(beforeMillis);
             assertThat(source.stateMillisAt(server.nowMillis() + 5 * HOUR.toMillis()))
                     .isEqualTo(server.nowMillis());
+        }
+    }
+
+    @Test
+    void offsetThatAFollowerReceivesLateCoversTheWritesThatItHasMissed() throws IOException {
+        try (ArchivingNode server = new ArchivingNode(files, DAY)) {
+            server.run(1, HOUR);
+            long missedMillis = server.nowMillis() + 1000;
+            long nowMillis = missedMillis + 2 * HOUR.toMillis();
+            long stepMillis = HOUR.toMillis();
+
+            server.archive().maintain(0, new ClusterTime(nowMillis, 0, 0));
+            server.archive().maintain(nowMillis + 1, new ClusterTime(nowMillis + 1, stepMillis, stepMillis));
+
+            assertThat(UndoSource.open(files, DIRECTORY).stateMillisAt(missedMillis + stepMillis))
+                    .isEqualTo(missedMillis);
+        }
+    }
+
+    @Test
+    void estimatedTimeExpiresNothing() throws IOException {
+        try (ArchivingNode server = new ArchivingNode(files, DAY)) {
+            server.run(8, HOUR);
+            List<String> archived = server.archived();
+
+            server.archive()
+                    .maintain(new ClusterTime(server.nowMillis() + 3 * WINDOW_MILLIS, 0, 0, /* estimated= */ true));
+
+            assertThat(server.archived()).isNotEmpty().isEqualTo(archived);
         }
     }
 

@@ -9,6 +9,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -38,8 +39,21 @@ final class UndoRetentionTest {
                 .containsExactly(2L, 3L, 4L, 5L);
     }
 
-    /** The snapshots are a second apart, with one segment between them. The last two are live. */
+    @Test
+    void flushedHistoryFilesExtendTheLimitUpToHalfOfTheSpareSpace() {
+        NavigableMap<Long, Long> history = new TreeMap<>(Map.of(2L, 50 * GB));
+
+        assertThat(keptNumbers(history, LARGE_DISK, GB, SMALL, SMALL, SMALL)).containsExactly(1L, 2L, 3L);
+        assertThat(keptNumbers(history, 90 * GB, GB, SMALL, SMALL, SMALL)).containsExactly(2L, 3L);
+    }
+
     private static List<Long> keptNumbers(long availableBytes, long logBytes, long... snapshotBytes) {
+        return keptNumbers(new TreeMap<>(), availableBytes, logBytes, snapshotBytes);
+    }
+
+    /** The snapshots are a second apart, with one segment between them. The last two are live. */
+    private static List<Long> keptNumbers(
+            NavigableMap<Long, Long> historyBytes, long availableBytes, long logBytes, long... snapshotBytes) {
         List<UndoBase> bases = new ArrayList<>();
         List<SnapshotInfo> snapshots = new ArrayList<>();
         NavigableMap<Long, Long> segmentBytes = new TreeMap<>();
@@ -58,7 +72,7 @@ final class UndoRetentionTest {
                 new UndoOptions(86_400_000, 0, GB),
                 new UndoChain(manifest, List.of(), bases),
                 segmentBytes,
-                new TreeMap<>());
+                historyBytes);
         return retention.keptBases(0, 10_000, availableBytes).stream()
                 .map(UndoBase::number)
                 .toList();

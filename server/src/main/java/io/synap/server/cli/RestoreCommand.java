@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
         description = "Fill an empty data directory from a backup, or with the state at a point in time.",
         mixinStandardHelpOptions = true)
 final class RestoreCommand implements Callable<Integer> {
-    /** A running server can delete the files of the chosen snapshot during the copy. */
+    /** A running server can delete the files of the chosen snapshot before they are opened. */
     private static final int ATTEMPTS_MAX = 3;
 
     private final FileStore files = new DiskFileStore();
@@ -167,6 +167,15 @@ final class RestoreCommand implements Callable<Integer> {
 
     private void restoreUntil(long untilMillis, List<ClusterRestorer.Target> remaining) throws IOException {
         List<RestorePoint> points = RestorePointFinder.find(files, sources, untilMillis, clock);
+        try {
+            restorePoints(points, untilMillis, remaining);
+        } finally {
+            RestorePoint.release(points);
+        }
+    }
+
+    private void restorePoints(List<RestorePoint> points, long untilMillis, List<ClusterRestorer.Target> remaining)
+            throws IOException {
         if (sources.size() > 1 || hasGroupOptions() || ClusterBackup.exists(files, sources.getFirst())) {
             restoreCluster(PointInTimeSources.combine(points, untilMillis), remaining);
             return;

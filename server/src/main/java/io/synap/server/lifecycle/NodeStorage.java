@@ -54,6 +54,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -186,7 +187,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
 
     private static void startUndoArchive(SynapConfig config, NodePersistence persistence, DataNode node) {
         persistence.undo().setOptions(undoOptions(config, persistence.files()));
-        persistence.undo().start(node.time()::clusterTime);
+        NodeClock time = node.time();
+        LongSupplier confirmedMillis =
+                () -> node.role() == ReplicationRole.PRIMARY ? time.now() : time.offsetReceivedMillis();
+        persistence.undo().start(confirmedMillis, time::clusterTime);
     }
 
     private static ReplicaRegistry connectReplication(

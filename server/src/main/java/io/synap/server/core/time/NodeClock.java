@@ -103,6 +103,8 @@ public final class NodeClock {
     private boolean estimated;
     /** The ID of the last correction that the client offset includes; 0 if there was none. Guarded by this. */
     private long correctionId;
+    /** The engine time at which a leader or a primary has last sent the client offset; 0 if none has. Guarded by this. */
+    private long offsetReceivedMillis;
 
     /**
      * The last persisted state. Confined to the thread that calls {@link #checkAndPersist}, like the next two fields.
@@ -242,6 +244,7 @@ public final class NodeClock {
         if (leader.correctionId() == correctionId) {
             leaderOffsetMillis = leader.wallAheadMillis();
             clientOffsetMillis = leader.shownAheadMillis();
+            offsetReceivedMillis = leader.stateMillis();
             slewing = false;
         }
         estimated = false;
@@ -299,7 +302,13 @@ public final class NodeClock {
     public synchronized void followPrimary(long offsetMillis) {
         if (!isClusterMember) {
             clientOffsetMillis = offsetMillis;
+            offsetReceivedMillis = now();
         }
+    }
+
+    /** The engine time at which a leader or a primary has last sent the client offset; 0 if none has since the start. */
+    public synchronized long offsetReceivedMillis() {
+        return offsetReceivedMillis;
     }
 
     /**

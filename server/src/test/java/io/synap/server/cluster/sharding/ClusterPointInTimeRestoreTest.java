@@ -208,10 +208,30 @@ final class ClusterPointInTimeRestoreTest {
         }
     }
 
+    @Test
+    @Tag("nightly")
+    void idleMemberIsRestoredOnlyIfItHasHeardFromALeaderAfterTheTime() throws Exception {
+        try (ThreeVoterCluster live = new ThreeVoterCluster(Files.createDirectory(folder.resolve("live")))) {
+            var _ = live.call(live.leader(), "kv.set", "{'key':'k','value':'v'}");
+            Path running =
+                    live.member(live.followers().getFirst()).persistence().directory();
+            Path crashed = folder.resolve("crashed");
+            assertThat(restore(List.of(running), System.currentTimeMillis(), folder.resolve("idle")))
+                    .startsWith("0 ");
+            copyTree(running, crashed, Integer.MAX_VALUE);
+
+            assertThat(restore(List.of(crashed), moment(CLUSTER_MARGIN_MILLIS), folder.resolve("refused")))
+                    .startsWith("1 ")
+                    .contains("--allow-incomplete");
+        }
+    }
+
     /** Copies the files up to a depth. The depth 1 leaves out the Raft log. */
     private static void copyTree(Path from, Path to, int depth) throws IOException {
         try (Stream<Path> files = Files.walk(from, depth)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
+            for (Path file : files.filter(Files::isRegularFile)
+                    .filter(path -> !path.toString().endsWith(".writing"))
+                    .toList()) {
                 Path copy = to.resolve(from.relativize(file));
                 Files.createDirectories(copy.getParent());
                 Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);

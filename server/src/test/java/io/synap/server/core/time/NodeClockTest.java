@@ -52,6 +52,17 @@ final class NodeClockTest {
         }
     }
 
+    @Test
+    void offsetCountsAsReceivedOnlyFromALeaderWithTheSameCorrection() {
+        NodeClock follower = member(machine, PersistedClock.NONE);
+
+        follower.followLeader(new ClusterTime(NOON, 0, 60_000, /* estimated= */ false, /* correctionId= */ 7), 0);
+        assertThat(follower.offsetReceivedMillis()).isZero();
+
+        follower.followLeader(new ClusterTime(NOON, 0, 0), 0);
+        assertThat(follower.offsetReceivedMillis()).isEqualTo(NOON);
+    }
+
     private NodeClock start(long lastMillis) {
         return new NodeClock(machine.clocks(), kept, lastMillis, false, now -> kept = now);
     }
