@@ -12,21 +12,23 @@ import java.util.List;
  *     protocol they name the arguments after the command or subcommand, in order
  */
 public record AuditRule(Kind kind, String type, String subcommand, List<String> arguments) {
-    /** The number of keys from which a deletion is an event, as a page of a deletion by pattern is. */
-    public static final int BULK_DELETION_KEYS_MIN = 50;
+    /** The number of keys from which a deletion can be a page of a deletion by pattern. */
+    public static final int BULK_DELETION_KEYS_MIN = 2;
 
     /** The rule of the commands that delete keys by name. */
     public static final AuditRule KEY_DELETION = new AuditRule(Kind.KEY_DELETION, "kv.mdel", "", List.of());
 
-    /** The event of a Redis command that has deleted a room as a key. */
-    public static final AuditRule ROOM_DELETION = new AuditRule(Kind.DESTRUCTIVE, "stream.delete", "", List.of("room"));
+    /** The event of a Redis command that has deleted a room as a key, or has replaced it with a copy. */
+    public static final AuditRule ROOM_DELETION = new AuditRule(Kind.ROOM_DELETION, "stream.delete", "", List.of());
 
     /** The class of an event. */
     public enum Kind {
         /** The command removes data. */
         DESTRUCTIVE,
-        /** The command removes data, and is an event only if it names many keys or deletes a room. */
+        /** The command removes data, and is an event only if its series names many keys, or if it deletes a room. */
         KEY_DELETION,
+        /** The command is an event for each room that it deletes, and otherwise none. */
+        ROOM_DELETION,
         /** The command changes how the server, the cluster or a resource operates. */
         ADMINISTRATIVE,
         /** The command is administrative, and its Redis arguments are pairs of a name and a value that stays hidden. */
@@ -43,6 +45,6 @@ public record AuditRule(Kind kind, String type, String subcommand, List<String> 
     }
 
     public boolean isDestructive() {
-        return kind == Kind.DESTRUCTIVE || kind == Kind.KEY_DELETION;
+        return kind == Kind.DESTRUCTIVE || kind == Kind.KEY_DELETION || kind == Kind.ROOM_DELETION;
     }
 }

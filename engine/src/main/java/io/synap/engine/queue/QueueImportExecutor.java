@@ -17,8 +17,8 @@ import io.synap.protocol.oplog.QueueSetting;
  * queue may have been created again, or on another server. A stored message is therefore the same only if its publish
  * time and its size match too. If another message has the id, the imported one gets the next free id.
  *
- * <p>The outcome has an item for each message: its id if it was added, 0 if the queue has it or has already imported it,
- * or KEY_EXISTS. An import evicts nothing, so it ends at the first message that gets QUEUE_FULL.
+ * <p>The outcome has an item for each message: its id if it was added, 0 if the queue has it, -1 if an earlier import
+ * has handled it, or KEY_EXISTS. An import evicts nothing, so it ends at the first message that gets QUEUE_FULL.
  */
 final class QueueImportExecutor {
     private static final int INDEXES_BYTES_MAX = 4 * QueueMemory.INDEX_ITEM_BYTES + FairnessRotation.INDEXES_BYTES_MAX;
@@ -75,7 +75,7 @@ final class QueueImportExecutor {
     /** Adds or skips the current message, and returns false if the queue has no capacity for it. */
     private boolean importMessage(Queue queue, State state, long now, OperationOutcome outcome) {
         if (queue.importProgress.covers(state)) {
-            outcome.addItem(null, 0);
+            outcome.addItem(null, -1);
             return true;
         }
         long stored = queue.findIncludingCancelled(state.id());

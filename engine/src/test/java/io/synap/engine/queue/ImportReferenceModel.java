@@ -47,7 +47,7 @@ final class ImportReferenceModel {
         for (ImportedQueueMessage message : batch.messages()) {
             Progress progress = message.state().isDead() ? letters : messages;
             if (message.state().position() <= progress.position) {
-                report(null, 0);
+                report(null, -1);
             } else if (importOne(message, now)) {
                 progress.position = message.state().position();
                 queue.applied = true;

@@ -13,6 +13,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.dump.RespRoomLoadCommand;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,14 +41,15 @@ final class FolderRoomImporter {
 
     private final LoadedFolder folder;
     private final RespImportSession session;
-    private final String mode;
+    private final boolean replaces;
+    private final NativeByteString name = new NativeByteString();
     private final ImportSummary summary;
     private final RoomPayloadWriter payload;
 
     FolderRoomImporter(LoadedFolder folder, RespImportSession session, boolean replaces, ImportSummary summary) {
         this.folder = folder;
         this.session = session;
-        this.mode = replaces ? "REPLACE" : "KEEP";
+        this.replaces = replaces;
         this.summary = summary;
         payload = new RoomPayloadWriter(folder::toWall);
     }
@@ -66,7 +68,9 @@ final class FolderRoomImporter {
                 // Only the server knows whether its audit log has another name.
                 return Result.LEFT_OUT;
             }
-            return e.code().equals("BUSYKEY") ? compare(room) : leaveOut("the server refuses it: " + e.detail(), room);
+            return e.code().equals("BUSYKEY")
+                    ? compare(room, e.detail().endsWith(RespRoomLoadCommand.SAME_ROOM))
+                    : leaveOut("the server refuses it: " + e.detail(), room);
         } catch (IOException e) {
             return leaveOut("its sealed events cannot be read: " + e.getMessage(), room);
         } finally {
@@ -87,11 +91,19 @@ final class FolderRoomImporter {
         return "group " + Bytes.of(group.name()) + " of " + describe(room);
     }
 
+    /** A room that shares its name with a key in the folder may also do so in the server. */
+    private String modeOf(Shard shard, StreamRoom room) {
+        name.set(room.name());
+        shard.selectDatabase(room.database());
+        boolean hasKey = shard.peek(name.address(), name.length(), folder.now()) != 0;
+        return (replaces ? "REPLACE" : "KEEP") + (hasKey ? "ROOM" : "");
+    }
+
     private void load(Shard shard, StreamRoom room) throws IOException {
         long epoch = step(
                         room,
                         "START",
-                        mode,
+                        modeOf(shard, room),
                         folder.toWall(room.createdMillis()),
                         room.trimmedTo(),
                         room.nextOffset(),
@@ -156,6 +168,7 @@ final class FolderRoomImporter {
                     memoryBytes);
         }
         long deadline = folder.toWall(room.expiresAt());
+        String mode = modeOf(shard, room);
         var _ = step(room, "FINISH", epoch, mode, room.maxDeletedIdMillis(), room.maxDeletedIdNumber(), deadline);
         return groups;
     }
@@ -218,10 +231,13 @@ final class FolderRoomImporter {
         return session.call(room.database(), room.name(), command);
     }
 
-    /** Finds out whether the server's room is the folder's one, with or without later events. */
-    private Result compare(StreamRoom room) {
+    /**
+     * Finds out whether the server's room is the folder's one, with or without later events. Only its creation time
+     * identifies a room without events.
+     */
+    private Result compare(StreamRoom room, boolean hasSameCreationTime) {
         try {
-            if (room.length() > 0 && !hasEventsOf(room)) {
+            if (room.length() == 0 ? !hasSameCreationTime : !hasEventsOf(room)) {
                 return leaveOut(ImportSummary.EXISTS, room);
             }
             Set<String> liveGroups = call(room, "XINFO", "GROUPS", room.name()).elements().stream()

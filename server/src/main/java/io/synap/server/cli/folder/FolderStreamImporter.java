@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.BooleanSupplier;
 
 /**
  * Copies rooms and topics, each with its exclusive groups. A room keeps its offsets, so committed offsets are copied as
@@ -47,7 +46,7 @@ final class FolderStreamImporter {
     }
 
     void copyTopic(Bytes topic, int partitionCount) {
-        if (!attempt("topic " + topic, () -> createTopic(topic, partitionCount))) {
+        if (!summary.attempt("topic " + topic, () -> createTopic(topic, partitionCount))) {
             return;
         }
         List<Result> results = new ArrayList<>();
@@ -102,7 +101,7 @@ final class FolderStreamImporter {
     private void copyGroups(Source type, Bytes source, List<Result> partitions) {
         if (partitions.stream().anyMatch(result -> result != Result.LEFT_OUT)) {
             for (ExclusiveGroupState group : streams.groupsOf(type, source)) {
-                var _ = attempt("group " + group.name(), () -> copyGroup(group, partitions));
+                var _ = summary.attempt("group " + group.name(), () -> copyGroup(group, partitions));
             }
         }
     }
@@ -150,19 +149,6 @@ final class FolderStreamImporter {
             if (!e.is(exists)) {
                 throw e;
             }
-            return false;
-        }
-    }
-
-    /** Returns the result of the work, or false if the server has refused it. Other failures end the import. */
-    private boolean attempt(String item, BooleanSupplier work) {
-        try {
-            return work.getAsBoolean();
-        } catch (SynapClientException e) {
-            if (e.kind() != ErrorCode.Kind.REJECTED && e.kind() != ErrorCode.Kind.INVALID) {
-                throw e;
-            }
-            summary.leaveOut("the server refuses it: " + e.detail(), item);
             return false;
         }
     }

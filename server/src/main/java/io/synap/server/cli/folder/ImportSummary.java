@@ -3,11 +3,14 @@ package io.synap.server.cli.folder;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /** Counts what an import has copied and what it has left out, and prints that. Confined to one run. */
 final class ImportSummary {
@@ -41,6 +44,19 @@ final class ImportSummary {
                 leftOut.size() < REASONS_MAX || leftOut.containsKey(reason) ? reason : "other reasons",
                 new LeftOut(count, example),
                 (first, _) -> new LeftOut(first.count + count, first.example));
+    }
+
+    /** Returns the result of the work, or false if the server has refused it. Other failures end the import. */
+    boolean attempt(String item, BooleanSupplier work) {
+        try {
+            return work.getAsBoolean();
+        } catch (SynapClientException e) {
+            if (e.kind() != ErrorCode.Kind.REJECTED && e.kind() != ErrorCode.Kind.INVALID) {
+                throw e;
+            }
+            leaveOut("the server refuses it: " + e.detail(), item);
+            return false;
+        }
     }
 
     /** Adds a sentence that follows the counters, unless it is already there. It does not change the exit code. */

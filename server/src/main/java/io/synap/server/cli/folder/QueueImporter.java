@@ -57,7 +57,7 @@ final class QueueImporter {
                     continue;
                 }
                 if (selects.test(name)) {
-                    copy(queue);
+                    var _ = summary.attempt("queue " + Bytes.of(name), () -> copy(queue));
                 } else {
                     unselected.add(Bytes.of(name));
                 }
@@ -66,17 +66,21 @@ final class QueueImporter {
         return unselected;
     }
 
-    private void copy(Queue queue) {
+    private boolean copy(Queue queue) {
         if (InternalQueues.isInternal(queue.name()) && !isJobQueue(queue)) {
             summary.leaveOut(
                     "its jobs have the format of version 1.2; start a server on the folder once, which migrates them",
                     Bytes.of(queue.name()));
-        } else if (prepare(queue)) {
-            QueueExporter exporter = new QueueExporter(queue);
-            summary.add("queues", 1);
-            copyMessages(exporter, /* dead= */ false);
-            copyMessages(exporter, /* dead= */ true);
+            return false;
         }
+        QueueExporter exporter = new QueueExporter(queue);
+        if (!prepare(queue, exporter)) {
+            return false;
+        }
+        summary.add("queues", 1);
+        copyMessages(exporter, /* dead= */ false);
+        copyMessages(exporter, /* dead= */ true);
+        return true;
     }
 
     private static boolean isJobQueue(Queue queue) {
@@ -84,7 +88,7 @@ final class QueueImporter {
     }
 
     /** Creates or empties the server's queue as needed, and returns whether it can take the messages. */
-    private boolean prepare(Queue queue) {
+    private boolean prepare(Queue queue, QueueExporter exporter) {
         Bytes name = Bytes.of(queue.name());
         Optional<Value> live = liveSettings(name);
         if (isJobQueue(queue)
@@ -97,7 +101,9 @@ final class QueueImporter {
             return true;
         }
         if (live.isPresent()) {
-            // This also shows that the server accepts imports, before anything is removed.
+            checkMessages(exporter, /* dead= */ false);
+            checkMessages(exporter, /* dead= */ true);
+            // An empty batch shows that the server can log imports, before anything is removed.
             var _ = send(new QueueOperation.Import(name, /* source= */ 0, /* highestId= */ 0, List.of()));
             Value purged = call("queue.purge", named(name).text("scope", "all"));
             summary.add("messages_replaced", purged.get("purged").integer());
@@ -142,6 +148,16 @@ final class QueueImporter {
         }
     }
 
+    /** Sends each batch as a dry run, which fails if the server would refuse its sizes or the client's permission. */
+    private void checkMessages(QueueExporter exporter, boolean dead) {
+        QueueOperation.Import batch = exporter.batch(dead, 0, BATCH_MESSAGES_MAX, BATCH_BYTES_MAX);
+        while (!batch.messages().isEmpty()) {
+            var _ = call("queue.import", requestOf(batch).flag("dry_run", true));
+            long position = batch.messages().getLast().state().position();
+            batch = exporter.batch(dead, position, BATCH_MESSAGES_MAX, BATCH_BYTES_MAX);
+        }
+    }
+
     private void copyMessages(QueueExporter exporter, boolean dead) {
         String counter = dead ? DEAD_LETTERS : MESSAGES;
         summary.add(counter, 0);
@@ -170,6 +186,12 @@ final class QueueImporter {
         addUnlessZero(counter + "_present", result.get("present"));
         addUnlessZero(counter + "_with_known_key", result.get("known_keys"));
         addUnlessZero(counter + "_with_new_id", result.get("renumbered"));
+        Value importedBefore = result.get("imported_before");
+        addUnlessZero(counter + "_imported_before", importedBefore);
+        if (importedBefore.integer() > 0) {
+            summary.note("the messages that an earlier import has handled were skipped, even if they have been"
+                    + " consumed or purged since; --replace empties the queue and copies them again");
+        }
     }
 
     private void addUnlessZero(String counter, Value count) {
@@ -179,8 +201,12 @@ final class QueueImporter {
     }
 
     private Value send(QueueOperation.Import batch) {
+        return call("queue.import", requestOf(batch));
+    }
+
+    private Arguments requestOf(QueueOperation.Import batch) {
         byte[] body = QueueOperationCodec.importBody(batch.withTimes(folder::toWall));
-        return call("queue.import", named(batch.queue()).bytes("payload", body));
+        return named(batch.queue()).bytes("payload", body);
     }
 
     private Value call(String command, Arguments arguments) {

@@ -111,10 +111,12 @@ final class AccountIdentity implements ClientIdentity {
         if (token == null) {
             return "";
         }
-        // Only a user itself and administrators can issue a token in that user's name. The signer of any other token
-        // does not know the accounts, so its subject can have the name of one by accident.
-        boolean namesAccount =
-                !TokenIssuers.accountOf(token.issuer()).isEmpty() && directory.user(token.subject()) != null;
+        // Only a user itself and administrators can issue a token in an existing user's name. A token that is older
+        // than the user, or whose signer does not know the accounts, can have the name of one by accident.
+        User named = directory.user(token.subject());
+        boolean namesAccount = !TokenIssuers.accountOf(token.issuer()).isEmpty()
+                && named != null
+                && named.createdMillis() <= token.issuedMillis();
         return namesAccount
                 ? token.subject()
                 : ClientIdentity.endUserQuotaOwner(TokenIssuers.ownerOf(token.issuer(), directory), token.subject());

@@ -51,14 +51,11 @@ public final class PendingAuditEvent {
     public void showKeys(int count, IntFunction<String> keyAt) {
         String prefix = TextTruncation.truncate(keyAt.apply(0), DETAIL_CHARS_MAX);
         for (int index = 1; index < count && !prefix.isEmpty(); index++) {
-            String key = keyAt.apply(index);
-            while (!key.startsWith(prefix)) {
-                prefix = prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1));
-            }
+            prefix = AuditLog.commonPrefix(prefix, keyAt.apply(index));
         }
         show(AuditLog.KEYS, Integer.toString(count));
         if (!prefix.isEmpty()) {
-            show("prefix", prefix);
+            show(AuditLog.PREFIX, prefix);
         }
     }
 

@@ -48,7 +48,8 @@ public final class RoomKeyspaceAdapter {
     private final OperationBatch batch = new OperationBatch();
     private final OperationWriter writer = new OperationWriter();
     private EffectivePermissions permissions = EffectivePermissions.NONE;
-    private byte @Nullable [] deletedRoom;
+    private final List<byte[]> deletedRooms = new ArrayList<>();
+    private boolean collectsDeletedRooms;
 
     RoomKeyspaceAdapter(DataNode node, ShardAccessor access) {
         this.node = node;
@@ -63,11 +64,24 @@ public final class RoomKeyspaceAdapter {
         permissions = clientPermissions;
     }
 
-    /** Returns the last room that was deleted as a key since the previous call; null if there is none. */
-    public byte @Nullable [] takeDeletedRoom() {
-        byte[] name = deletedRoom;
-        deletedRoom = null;
-        return name;
+    /** Collects the names of deleted rooms for the audit log, until {@link #takeDeletedRooms}. */
+    public void collectDeletedRooms() {
+        collectsDeletedRooms = true;
+    }
+
+    /** Reports that the current command has deleted a room. */
+    public void onRoomDeleted(byte[] name) {
+        if (collectsDeletedRooms) {
+            deletedRooms.add(name);
+        }
+    }
+
+    /** Ends the collection, and returns its names. */
+    public List<byte[]> takeDeletedRooms() {
+        collectsDeletedRooms = false;
+        List<byte[]> names = List.copyOf(deletedRooms);
+        deletedRooms.clear();
+        return names;
     }
 
     /** The room with this name in a locked shard, if it is a key for the client; otherwise null. */
@@ -195,7 +209,7 @@ public final class RoomKeyspaceAdapter {
             if (storesValue) {
                 return access.writeWithoutAdmission(shardIndex, operation, sink);
             }
-            deletedRoom = room.name();
+            onRoomDeleted(room.name());
             return removalOutcome(outcome);
         } finally {
             access.commit();

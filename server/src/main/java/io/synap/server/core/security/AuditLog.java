@@ -30,6 +30,18 @@ public interface AuditLog {
     /** The number of keys that a bulk deletion has named. */
     String KEYS = "keys";
 
+    /** The common prefix of those keys; absent if they have none. */
+    String PREFIX = "prefix";
+
+    /** Returns the longest common prefix that splits no code point. */
+    static String commonPrefix(String first, String second) {
+        String prefix = first;
+        while (!second.startsWith(prefix)) {
+            prefix = prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1));
+        }
+        return prefix;
+    }
+
     /**
      * Records an event.
      *

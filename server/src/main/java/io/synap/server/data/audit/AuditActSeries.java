@@ -17,10 +17,10 @@ import java.util.Set;
  */
 final class AuditActSeries {
     /** It exceeds the window in which acts are merged, because a merged event has the time of its first act. */
-    private static final long GAP_MILLIS_MAX = 15_000;
+    static final long GAP_MILLIS_MAX = 15_000;
 
     /** Ends the series of a program that deletes in bulk all day. */
-    private static final long DURATION_MILLIS_MAX = 3_600_000;
+    static final long DURATION_MILLIS_MAX = 3_600_000;
 
     private static final int SERIES_MAX = 256;
 
@@ -41,6 +41,7 @@ final class AuditActSeries {
     /** Returns the restore time of an act, or that of the series that it continues. */
     long restoreUntilMillis(AuditEvent act) {
         long own = act.number(AuditLog.RESTORE_UNTIL_MS);
+        long timeMillis = act.number(AuditLog.TIME_MS);
         boolean isBulkDeletion = act.type().equals(AuditRule.KEY_DELETION.type());
         String shardGroup = act.details().get(AuditLog.SHARD_GROUP);
         if (!isBulkDeletion && shardGroup == null) {
@@ -51,7 +52,7 @@ final class AuditActSeries {
         Key key = new Key(act.source(), arguments);
         Series series = recent.remove(key);
         if (series == null
-                || Math.abs(own - series.lastMillis) > GAP_MILLIS_MAX
+                || Math.abs(timeMillis - series.lastMillis) > GAP_MILLIS_MAX
                 || own - series.restoreUntilMillis > DURATION_MILLIS_MAX
                 || (!isBulkDeletion && series.shardGroups.contains(shardGroup))) {
             series = new Series(own);
@@ -59,7 +60,7 @@ final class AuditActSeries {
         if (shardGroup != null) {
             series.shardGroups.add(shardGroup);
         }
-        series.lastMillis = own;
+        series.lastMillis = timeMillis;
         series.restoreUntilMillis = Math.min(series.restoreUntilMillis, own);
         recent.putLast(key, series);
         if (recent.size() > SERIES_MAX) {

@@ -77,6 +77,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
 
     private final DataNode node;
     private final AuditEventAppender appender;
+    private final KeyDeletionThreshold deletionThreshold = new KeyDeletionThreshold();
     private final AuditActMerger merger;
     private final long duplicateWindowNanos;
     private final Thread thread;
@@ -141,7 +142,10 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     public void record(String type, String user, String address, Map<String, String> details) {
         AuditEvent event = AuditEvent.of(type, user, address, details);
         if (event.isAct()) {
-            merger.add(event, System.nanoTime(), act -> hasSpareCapacity() && queue.offer(() -> process(act)));
+            AuditEvent passed = deletionThreshold.filter(event);
+            if (passed != null) {
+                merger.add(passed, System.nanoTime(), act -> hasSpareCapacity() && queue.offer(() -> process(act)));
+            }
         } else if ((AuditEvent.isRefusal(type) && !hasSpareCapacity()) || !queue.offer(() -> process(event))) {
             countLostEvent();
         }

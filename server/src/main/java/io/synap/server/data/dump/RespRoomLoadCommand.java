@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * see a part of the room. START returns the staging room's epoch, which the other steps repeat, so that two loads of one
  * name cannot mix. The payloads are those of {@link io.synap.engine.stream.RoomPayloadWriter}.
  *
+ * <p>A key with the room's name is kept or replaced like a room. The modes {@code KEEPROOM} and {@code REPLACEROOM}
+ * ignore it, for an original that also shares its name with a key.
+ *
  * <pre>
  * SLOAD room START KEEP|REPLACE created trimmedTo nextOffset lastIdMillis lastIdNumber entriesAdded
  * SLOAD room EVENTS|GROUP epoch payload [rest of the payload ...]
@@ -58,6 +61,12 @@ public final class RespRoomLoadCommand {
     /** The message that refuses an internal room. */
     public static final String INTERNAL_ROOM = "this room belongs to the server";
 
+    /** The message that keeps a room which has the original's creation time, and at least its next offset. */
+    public static final String SAME_ROOM = "Target key name already exists, with this creation time.";
+
+    /** The arbitrary digits keep the names of staging rooms apart from those that users choose. */
+    private static final String STAGING_SUFFIX = ":loading-5f1c9e7a:";
+
     /** The TTL of a staging room, which removes it if its client never returns. */
     private static final long STAGING_TTL_MILLIS = TimeUnit.HOURS.toMillis(24);
 
@@ -69,6 +78,13 @@ public final class RespRoomLoadCommand {
     private static final int EPOCH = 3;
     private static final int PAYLOAD = 4;
 
+    private enum Mode {
+        KEEP,
+        REPLACE,
+        KEEPROOM,
+        REPLACEROOM
+    }
+
     private final ShardAccessor accessor;
     private final StorageEngine engine;
     private final InternalRoomRegistry internalRooms;
@@ -76,6 +92,7 @@ public final class RespRoomLoadCommand {
     private final StreamService streamService;
     private final OperationBatch batch = new OperationBatch();
     private final OperationWriter writer = new OperationWriter();
+    private final NativeByteString targetName = new NativeByteString();
     private final NativeByteString stagingName = new NativeByteString();
     private final NativeByteString payload = new NativeByteString();
 
@@ -134,11 +151,12 @@ public final class RespRoomLoadCommand {
             throw new SynapException(ErrorCode.NO_PERMISSION, INTERNAL_ROOM);
         }
         target = Bytes.of(name);
+        targetName.set(name);
         shard = HashSlots.shardOf(name);
         byte[] candidate;
         int number = 0;
         do {
-            byte[] suffix = (":loading:" + number++).getBytes(StandardCharsets.US_ASCII);
+            byte[] suffix = (STAGING_SUFFIX + number++).getBytes(StandardCharsets.US_ASCII);
             candidate = ByteBuffer.allocate(name.length + suffix.length)
                     .put(name)
                     .put(suffix)
@@ -149,9 +167,17 @@ public final class RespRoomLoadCommand {
     }
 
     private long start(RespCommandContext call) {
-        boolean replaces = readMode(call, 3);
+        Mode mode = readMode(call, 3);
         runLocked(() -> {
-            var _ = replacedRoom(replaces);
+            StreamRoom live = find(target);
+            if (live != null
+                    && isKept(live, mode)
+                    && accessor.toWall(live.createdMillis()) == call.integer(4)
+                    && live.nextOffset() >= call.integer(6)) {
+                throw new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", SAME_ROOM);
+            }
+            var _ = replacedRoom(mode);
+            var _ = replacesKey(call, mode);
         });
         try (RoomPayloadDecoder decoder = newDecoder()) {
             EventId lastId = new EventId(EventId.Kind.EXPLICIT, call.integer(7), call.integer(8));
@@ -163,6 +189,8 @@ public final class RespRoomLoadCommand {
             StreamRoom abandoned = find(staging);
             if (abandoned == null) {
                 limits.checkCanCreateRoom(engine);
+            } else if (!isStaging(abandoned)) {
+                throw RespCommandContext.error("the room " + staging + " is in the way; rename or delete it");
             }
             apply(abandoned);
             return Objects.requireNonNull(find(staging)).epoch();
@@ -222,15 +250,21 @@ public final class RespRoomLoadCommand {
     }
 
     private void finish(RespCommandContext call) {
-        boolean replaces = readMode(call, 4);
+        Mode mode = readMode(call, 4);
         long maxDeletedIdMillis = call.integer(5);
         long maxDeletedIdNumber = call.integer(6);
         long deadline = call.integer(7);
         runLocked(() -> {
             StreamRoom room = stagingRoom(call);
-            StreamRoom replaced = replacedRoom(replaces);
+            StreamRoom replaced = replacedRoom(mode);
+            boolean deletesKey = replacesKey(call, mode);
+            boolean losesRoom = replaced != null && isKept(replaced, Mode.KEEP);
             if (EventId.compare(maxDeletedIdMillis, maxDeletedIdNumber, room.lastIdMillis(), room.lastIdNumber()) > 0) {
                 throw new SynapException(ErrorCode.LAST_ID_BELOW_DELETED);
+            }
+            if (deletesKey) {
+                batch.add(OperationType.DELETE, 0, targetName.address(), targetName.length(), 0, 0, 0, 0);
+                batch.event(KeyspaceEventType.NONE);
             }
             batch.add(new StreamOperation.SetId(
                     staging, room.lastIdMillis(), room.lastIdNumber(), -1, maxDeletedIdMillis, maxDeletedIdNumber));
@@ -243,6 +277,9 @@ public final class RespRoomLoadCommand {
             batch.event(KeyspaceEventType.RESTORE);
             addSilently(writer.begin(OperationType.ROOM_LEFT, staging).end());
             apply(replaced);
+            if (losesRoom) {
+                accessor.rooms().onRoomDeleted(target.toArray());
+            }
         });
     }
 
@@ -254,20 +291,53 @@ public final class RespRoomLoadCommand {
         });
     }
 
-    private static boolean readMode(RespCommandContext call, int index) {
-        if (!call.is(index, "KEEP") && !call.is(index, "REPLACE")) {
-            throw RespCommandContext.syntaxError();
+    private static Mode readMode(RespCommandContext call, int index) {
+        for (Mode mode : Mode.values()) {
+            if (call.is(index, mode.name())) {
+                return mode;
+            }
         }
-        return call.is(index, "REPLACE");
+        throw RespCommandContext.syntaxError();
     }
 
     /** Returns the room that has the target name, if there is one. It must be replaceable. */
-    private @Nullable StreamRoom replacedRoom(boolean replaces) {
+    private @Nullable StreamRoom replacedRoom(Mode mode) {
         StreamRoom room = find(target);
-        if (room == null || replaces || room.isExpired(accessor.now()) || isUnusedPartition(room)) {
-            return room;
+        if (room != null && isKept(room, mode)) {
+            throw targetExists();
         }
-        throw new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", "Target key name already exists.");
+        return room;
+    }
+
+    private boolean isKept(StreamRoom room, Mode mode) {
+        return (mode == Mode.KEEP || mode == Mode.KEEPROOM)
+                && !room.isExpired(accessor.now())
+                && !isUnusedPartition(room);
+    }
+
+    /** Returns whether the load deletes a key with the target name. A key that already shares it with a room stays. */
+    private boolean replacesKey(RespCommandContext call, Mode mode) {
+        StreamRoom room = find(target);
+        if (mode == Mode.KEEPROOM
+                || mode == Mode.REPLACEROOM
+                || (room != null && !room.isExpired(accessor.now()))
+                || !accessor.rooms().hasVisibleKey(accessor.shard(shard), targetName.address(), targetName.length())) {
+            return false;
+        }
+        if (mode == Mode.KEEP) {
+            throw targetExists();
+        }
+        call.requirePermission(PermissionDomain.KV, Permission.WRITE, ROOM);
+        return true;
+    }
+
+    private static SynapException targetExists() {
+        return new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", "Target key name already exists.");
+    }
+
+    /** A room with the staging name belongs to a user if it has no TTL. */
+    private static boolean isStaging(StreamRoom room) {
+        return room.expiresAt() != 0;
     }
 
     /** A topic creates its partitions empty, so they exist before they can be loaded. */
@@ -280,7 +350,7 @@ public final class RespRoomLoadCommand {
 
     private StreamRoom stagingRoom(RespCommandContext call) {
         StreamRoom room = find(staging);
-        if (room == null || room.epoch() != call.integer(EPOCH) || room.isExpired(accessor.now())) {
+        if (room == null || !isStaging(room) || room.epoch() != call.integer(EPOCH) || room.isExpired(accessor.now())) {
             throw stagingRoomLost();
         }
         return room;

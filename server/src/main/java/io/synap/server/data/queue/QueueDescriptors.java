@@ -386,11 +386,13 @@ public final class QueueDescriptors {
             .flagged(RedisCommandFlag.WRITE)
             .takes(optional(
                     QueueFields.PAYLOAD.about("The batch, in the binary format of the log."),
-                    QueueFields.PAYLOAD_BASE64))
+                    QueueFields.PAYLOAD_BASE64,
+                    QueueFields.DRY_RUN))
             .returns(
                     QueueFields.IMPORTED,
                     QueueFields.RENUMBERED,
                     QueueFields.PRESENT,
+                    QueueFields.IMPORTED_BEFORE,
                     QueueFields.KNOWN_KEYS,
                     QueueFields.WITHOUT_CAPACITY)
             .withRetrySafety(RetrySafety.FREELY)

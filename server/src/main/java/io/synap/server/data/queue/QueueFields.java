@@ -82,7 +82,10 @@ final class QueueFields {
             "id", "The id of the message. Prefer the receipt for an ack or nack, because it identifies one delivery.");
     static final Field IMPORTED = integer("imported", "The number of messages and dead letters that were added.");
     static final Field RENUMBERED = integer("renumbered", "The number of those that got a new id.");
-    static final Field PRESENT = integer("present", "The number that the queue has, or has imported before.");
+    static final Field PRESENT = integer("present", "The number that the queue already has.");
+    static final Field IMPORTED_BEFORE = integer(
+            "imported_before", "The number that an earlier import has handled. The queue may no longer have them.");
+    static final Field DRY_RUN = flag("dry_run", "Only check the permission and the size limits. All counts are 0.");
     static final Field KNOWN_KEYS = integer("known_keys", "The number whose message key the queue knows.");
     static final Field WITHOUT_CAPACITY =
             integer("without_capacity", "The number at the end of the batch for which the queue has no capacity.");

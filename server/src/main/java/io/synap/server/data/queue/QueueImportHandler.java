@@ -14,6 +14,7 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
+import java.util.List;
 
 /**
  * Handles {@code queue.import}. It decodes the batch into records, which check every value, and logs their encoding. So
@@ -38,19 +39,31 @@ final class QueueImportHandler {
             // The server runs a trusted job with its own permissions, so a grant on the queue is not enough.
             call.identity().permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
         }
+        if (call.payload().flag(QueueFields.DRY_RUN)) {
+            adapter.queueService().checkLimits(batch);
+            writeCounts(call, List.of(), new OperationOutcome());
+            return;
+        }
         adapter.ensureLogCapacity(encoded.length());
         OperationOutcome outcome =
                 OperationOutcomes.checked(adapter.queueService().importBatch(batch));
+        writeCounts(call, batch.messages(), outcome);
+    }
+
+    private static void writeCounts(CommandCall call, List<ImportedQueueMessage> messages, OperationOutcome outcome) {
         long present = 0;
+        long importedBefore = 0;
         long knownKeys = 0;
         long renumbered = 0;
         for (int item = 0; item < outcome.count(); item++) {
             long id = outcome.itemNumber(item);
             if (outcome.itemError(item) == null && id == 0) {
                 present++;
+            } else if (id < 0) {
+                importedBefore++;
             } else if (outcome.itemError(item) == ErrorCode.KEY_EXISTS) {
                 knownKeys++;
-            } else if (id != 0 && id != batch.messages().get(item).state().id()) {
+            } else if (id != 0 && id != messages.get(item).state().id()) {
                 renumbered++;
             }
         }
@@ -62,10 +75,12 @@ final class QueueImportHandler {
                 .number(renumbered)
                 .name(QueueFields.PRESENT.name())
                 .number(present)
+                .name(QueueFields.IMPORTED_BEFORE.name())
+                .number(importedBefore)
                 .name(QueueFields.KNOWN_KEYS.name())
                 .number(knownKeys)
                 .name(QueueFields.WITHOUT_CAPACITY.name())
-                .number(batch.messages().size() - outcome.number() - present - knownKeys)
+                .number(messages.size() - outcome.number() - present - importedBefore - knownKeys)
                 .endObject();
     }
 

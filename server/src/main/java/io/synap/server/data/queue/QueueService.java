@@ -417,10 +417,15 @@ public final class QueueService {
      * the count of added messages. Rejections: QUEUE_NOT_FOUND, LIMIT_REACHED if the queue has no message ID left.
      */
     OperationOutcome importBatch(QueueOperation.Import batch) {
+        checkLimits(batch);
+        return execute(batch.withTimes(access::ofWall));
+    }
+
+    /** Checks the number and the sizes of an import's messages. */
+    void checkLimits(QueueOperation.Import batch) {
         messageCount = 0;
         batch.messages()
                 .forEach(each -> countAndCheckPayload(each.message().payload().length()));
-        return execute(batch.withTimes(access::ofWall));
     }
 
     /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #executeBatch} follow. */

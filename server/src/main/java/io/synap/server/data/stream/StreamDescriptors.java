@@ -15,6 +15,7 @@ import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL_NAMES;
 
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
@@ -347,7 +348,8 @@ public final class StreamDescriptors {
     public static final CommandSpec SLOAD = ALL.configure(
                     "stream.sload", "Creates a room with its offsets and groups, in the steps of 'import folder'.")
             .redisOnly("SLOAD", -4, KeySpec.ONE)
-            .with(CommandTrait.DANGEROUS);
+            .with(CommandTrait.DANGEROUS)
+            .audited(AuditRule.ROOM_DELETION);
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
             .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
     public static final CommandSpec LIST = ALL.watch("stream.list", "Lists the names of all rooms.")

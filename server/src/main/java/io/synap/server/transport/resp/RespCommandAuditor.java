@@ -5,6 +5,7 @@ import io.synap.server.core.dispatch.PendingAuditEvent;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +22,13 @@ final class RespCommandAuditor {
         SuspendedCommand enclosing = call.caller().suspension();
         long effectsBefore = access.effectCount();
         int errorsBefore = call.reply().errorCount();
-        var _ = access.rooms().takeDeletedRoom();
-        call.invokeHandler(command);
+        List<byte[]> deletedRooms;
+        access.rooms().collectDeletedRooms();
+        try {
+            call.invokeHandler(command);
+        } finally {
+            deletedRooms = access.rooms().takeDeletedRooms();
+        }
         AuditRule rule = ruleOf(call, command);
         if (rule == null
                 || call.isPostponed()
@@ -32,14 +38,16 @@ final class RespCommandAuditor {
         }
         SuspendedCommand suspension = call.caller().suspension();
         if (suspension != null && !suspension.equals(enclosing)) {
-            PendingAuditEvent event = describe(call, rule);
-            event.coverOtherGroups();
-            suspension.onSuccess(event::record);
+            if (isOwnEvent(call, rule)) {
+                PendingAuditEvent event = describe(call, rule);
+                event.coverOtherGroups();
+                suspension.onSuccess(event::record);
+            }
         } else if (!command.writes()) {
             // No rollback undoes such a command.
             describe(call, rule).record();
         } else if (access.effectCount() != effectsBefore) {
-            recordWrite(call, rule);
+            recordWrite(call, rule, deletedRooms);
         }
     }
 
@@ -53,26 +61,30 @@ final class RespCommandAuditor {
         return null;
     }
 
-    private static void recordWrite(RespCommandContext call, AuditRule rule) {
-        if (rule.kind() != AuditRule.Kind.KEY_DELETION) {
-            describe(call, rule).recordOnCommit(call.access());
-            return;
-        }
-        byte[] room = call.access().rooms().takeDeletedRoom();
-        if (room != null) {
+    private static void recordWrite(RespCommandContext call, AuditRule rule, List<byte[]> deletedRooms) {
+        for (byte[] room : deletedRooms) {
             PendingAuditEvent event = newEvent(call, AuditRule.ROOM_DELETION);
             event.show("room", new String(room, StandardCharsets.UTF_8));
             event.recordOnCommit(call.access());
         }
-        if (call.count() > AuditRule.BULK_DELETION_KEYS_MIN) {
-            PendingAuditEvent event = newEvent(call, rule);
-            event.showKeys(call.count() - 1, index -> call.utf8(index + 1));
-            event.recordOnCommit(call.access());
+        if (isOwnEvent(call, rule)) {
+            describe(call, rule).recordOnCommit(call.access());
         }
+    }
+
+    /** Whether the command has an event besides those of the rooms that it has deleted. */
+    private static boolean isOwnEvent(RespCommandContext call, AuditRule rule) {
+        return rule.kind() == AuditRule.Kind.KEY_DELETION
+                ? call.count() > AuditRule.BULK_DELETION_KEYS_MIN
+                : rule.kind() != AuditRule.Kind.ROOM_DELETION;
     }
 
     private static PendingAuditEvent describe(RespCommandContext call, AuditRule rule) {
         PendingAuditEvent event = newEvent(call, rule);
+        if (rule.kind() == AuditRule.Kind.KEY_DELETION) {
+            event.showKeys(call.count() - 1, index -> call.utf8(index + 1));
+            return event;
+        }
         int first = rule.subcommand().isEmpty() ? 1 : 2;
         if (rule.kind() == AuditRule.Kind.SETTINGS) {
             StringJoiner names = new StringJoiner(", ");

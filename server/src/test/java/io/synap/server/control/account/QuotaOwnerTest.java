@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.control.account.AccountWriter.NewKey;
 import io.synap.server.core.security.ClientIdentity;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +41,16 @@ final class QuotaOwnerTest {
 
     private ClientIdentity tokenSignedWithTheSecret(String subject) {
         return lab.bearer(lab.accounts.issueScopedToken(ClientIdentity.OPEN, "", subject, List.of(), 60), HOME);
+    }
+
+    @Test
+    void tokenThatIsOlderThanTheAccountOfItsNameCountsAsAnEndUser() {
+        String token = lab.accounts.issueScopedToken(newUser("shop"), HOME, "bob", List.of(), TTL_SECONDS);
+        String endUser = lab.bearer(token, HOME).quotaOwner();
+        lab.clock.advance(Duration.ofSeconds(1));
+        ClientIdentity bob = newUser("bob");
+
+        assertThat(lab.bearer(token, HOME).quotaOwner()).isEqualTo(endUser).isNotEqualTo(bob.quotaOwner());
     }
 
     @Test

@@ -25,8 +25,6 @@ final class AuditCatalogueTest {
                     "queue.remove queue.redrivestop stream.xdel stream.redrive_stop group.leave hash.del key.restore"
                             + " key.sort",
                     "connection.reset logs.undo_correction logs.undo_split logs.knowledge.undo_vote",
-                    // Like RESTORE, it replaces one room only on request, and a copy has many steps.
-                    "stream.sload",
                     // The command only reads.
                     "config.show client.list slowlog.list user.list user.get role.list",
                     "server.monitor server.role server.profile",

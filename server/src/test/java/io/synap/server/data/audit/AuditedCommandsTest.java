@@ -234,15 +234,31 @@ final class AuditedCommandsTest {
     void pagesOfADeletionByPatternShareTheRestoreTimeOfTheFirst() throws IOException {
         List<String> keys = IntStream.range(0, 150).mapToObj(i -> "user:" + i).toList();
         redis(keys.stream().map(key -> "SET " + key + " 1").toArray(String[]::new));
-        redis("DEL " + String.join(" ", keys.subList(0, 49)), "UNLINK " + String.join(" ", keys.subList(49, 99)));
-        long first = latest().required("restore_until_ms").asLong();
-        Eventually.until(() -> System.currentTimeMillis() > first + 10);
         var _ = ask("POST /api/v1/kv/mdel "
-                + keys.stream().skip(99).collect(Collectors.joining("','", "{'keys':['", "']}")));
+                + keys.stream().limit(30).collect(Collectors.joining("','", "{'keys':['", "']}")));
+        long afterFirstPage = System.currentTimeMillis();
+        assertThat(events()).isEmpty();
+        Eventually.until(() -> System.currentTimeMillis() > afterFirstPage + 10);
+        redis("DEL " + String.join(" ", keys.subList(30, 70)), "UNLINK " + String.join(" ", keys.subList(70, 130)));
+        redis("DEL " + String.join(" ", keys.subList(130, 150)));
 
         assertThat(events())
-                .containsExactly("kv.mdel {'keys':50,'prefix':'user:'}", "kv.mdel {'keys':51,'prefix':'user:'}");
-        assertThat(latest().path("restore_until_ms").asLong()).isEqualTo(first);
+                .containsExactly(
+                        "kv.mdel {'keys':70,'prefix':'user:'}",
+                        "kv.mdel {'keys':60,'prefix':'user:'}",
+                        "kv.mdel {'keys':20,'prefix':'user:1'}");
+        assertThat(latest().required("restore_until_ms").asLong()).isLessThan(afterFirstPage);
+    }
+
+    @Test
+    void deletionOfSeveralRoomsRecordsEach() throws IOException {
+        redis("SELECT 5", "XADD a * f 1", "XADD b * f 1", "XADD c * f 1", "DEL a b c");
+
+        assertThat(events())
+                .containsExactlyInAnyOrder(
+                        "stream.delete {'database':'5','room':'a'}",
+                        "stream.delete {'database':'5','room':'b'}",
+                        "stream.delete {'database':'5','room':'c'}");
     }
 
     @Test

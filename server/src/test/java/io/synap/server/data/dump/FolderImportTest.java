@@ -47,6 +47,56 @@ final class FolderImportTest extends FolderImportFixture {
     }
 
     @Test
+    void replacedRoomIsAnAuditEvent() throws IOException {
+        startServer("data");
+        data.run("XADD kept 1-1 f 1", "XADD lost 1-1 f 1");
+        Path backup = backUp();
+        data.run("FLUSHALL", "XADD kept 2-1 f 2");
+
+        assertThat(importFolder(backup, "--keys * --replace")).endsWith("left_out 0 [0]");
+
+        assertThat(http("GET /audit?type=stream.delete&destructive=true").findValuesAsText("room"))
+                .containsExactly("kept");
+    }
+
+    @Test
+    void emptyRoomMatchesOnlyTheRoomWithItsCreationTime() throws IOException {
+        startServer("data");
+        data.run("XADD orders 1-1 f 1", "XADD orders 2-1 f 1");
+        http("POST /consumer-groups/readers {'room':'orders'}");
+        http("POST /consumer-groups/readers/offsets/commit {'partition_id':0,'offset':2}");
+        data.run("XTRIM orders MAXLEN 0");
+        Path backup = backUp();
+        assertThat(importFolder(backup, "--room orders")).contains("rooms_unchanged 1");
+        data.run("DEL orders", "XADD orders 3-1 f 1", "XADD orders 4-1 f 1", "XADD orders 5-1 f 1");
+
+        assertThat(importFolder(backup, "--room orders"))
+                .contains("room orders it exists with other content")
+                .endsWith("[1]");
+        assertThat(server.ask("GET /api/v1/consumer-groups/readers").has("http_status"))
+                .isTrue();
+    }
+
+    @Test
+    void keyWithTheNameOfARoomStaysUnlessItIsReplaced() throws IOException {
+        startServer("data");
+        data.run("XADD both 1-1 f 1", "SELECT 2", "XADD orders 1-1 f 1");
+        http("PUT /kv/both 1");
+        Path backup = backUp();
+        data.run("FLUSHALL", "SET orders later");
+
+        assertThat(importFolder(backup, "--keys *"))
+                .contains("rooms 1 left_out 1", "orders")
+                .endsWith("[1]");
+        assertThat(ours.call("GET", "orders")).contains("later");
+
+        assertThat(importFolder(backup, "--keys * --replace")).endsWith("left_out 0 [0]");
+        assertThat(ours.call("TYPE", "orders")).contains("stream");
+        assertThat(server.redis("GET", "both")).isEqualTo("1");
+        assertThat(server.redis("XLEN", "both")).isEqualTo(1L);
+    }
+
+    @Test
     void allKeysBringsBackWhatFlushallHasRemoved() throws IOException {
         startServer("data");
         data.addSmall();

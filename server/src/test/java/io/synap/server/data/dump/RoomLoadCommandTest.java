@@ -57,6 +57,23 @@ final class RoomLoadCommandTest extends FolderImportFixture {
     }
 
     @Test
+    void noStepDeletesTheRoomOfAUser() throws IOException {
+        data.run("XADD {a}:loading:0 1-1 f 1", "EXPIRE {a}:loading:0 3600");
+        String epoch = startLoad("{a}");
+        assertThat(server.redis("XLEN", "{a}:loading:0")).isEqualTo(1L);
+
+        String staging = data.keys().stream()
+                .filter(name -> name.startsWith("{a}") && !name.equals("{a}:loading:0"))
+                .findFirst()
+                .orElseThrow();
+        data.run("PERSIST " + staging, "XADD " + staging + " 9-1 f 1");
+        assertThat(ours.call("SLOAD", "{a}", "ABORT", epoch)).contains("another client");
+        assertThat(ours.call("SLOAD", "{a}", "START", "KEEP", "1", "0", "0", "0", "0", "0"))
+                .contains("rename or delete it");
+        assertThat(server.redis("XLEN", staging)).isEqualTo(1L);
+    }
+
+    @Test
     void stepsOutOfOrderAndThoseOfAnotherLoadAreRefused() throws IOException {
         String abandoned = startLoad("copy");
         String epoch = startLoad("copy");

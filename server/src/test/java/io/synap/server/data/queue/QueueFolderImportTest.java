@@ -82,6 +82,44 @@ final class QueueFolderImportTest {
     }
 
     @Test
+    void replaceKeepsAQueueWhoseMessagesAreTooLargeAndCopiesTheOthers() throws IOException {
+        prepareFolder(server -> {
+            fillQueue(server);
+            server.redis("QCREATE", "r");
+            server.redis("QPUBLISH", "r", "small");
+        });
+        try (TestServer server = TestServer.start("persistence.enabled=false", "limits.message_bytes_max=1kb")) {
+            ask(server, "PUT ~ {}");
+            ask(server, "POST ~/messages {'payload':'live'}");
+
+            String printed = importQueue(server, "* --replace");
+
+            assertThat(receive(server)).containsExactly("live");
+            assertThat(server.redis("QLEN", "r")).isEqualTo(1L);
+            assertThat(printed).contains("\"left_out\":1", "message_bytes_max").endsWith("[1]");
+        }
+    }
+
+    @Test
+    void repeatCountsTheMessagesOfAnEarlierImportSeparately() throws IOException {
+        prepareFolder(server -> {
+            ask(server, "PUT ~ {}");
+            ask(server, "POST ~/messages {'payload':'m'}");
+        });
+        try (TestServer server = TestServer.persistent(folder)) {
+            ask(server, "POST ~/purge {}");
+            assertThat(importQueue(server, "q")).contains("\"messages\":1");
+            ask(server, "POST ~/receive {}");
+            ask(server, "POST ~/messages/1/reject {}");
+            ask(server, "POST ~/purge {'scope':'dead'}");
+
+            assertThat(importQueue(server, "q"))
+                    .contains("\"messages_imported_before\":1", "an earlier import")
+                    .doesNotContain("messages_present");
+        }
+    }
+
+    @Test
     void purgedQueueGetsItsMessagesBackOnceEvenAcrossARestart() throws IOException {
         List<JsonNode> before = new ArrayList<>();
         prepareFolder(server -> {

@@ -105,6 +105,13 @@ final class QueueImportCommandTest {
             assertThatThrownBy(() -> send(writer, batch(1, 1))).hasMessageContaining("NO_PERMISSION");
             assertThat(send(owner, batch(1, 1)).get("imported").integer()).isEqualTo(1);
             assertThatThrownBy(() -> send(owner, batch(2, 1, trusted))).hasMessageContaining("NO_PERMISSION");
+            Arguments dryRun = Arguments.none()
+                    .text("queue", "q")
+                    .bytes("payload", batch(2, 1, trusted))
+                    .flag("dry_run", true);
+            assertThatThrownBy(() -> Caller.await(owner.command("queue.import", dryRun)))
+                    .hasMessageContaining("NO_PERMISSION");
+            var _ = Caller.await(administrator.command("queue.import", dryRun));
             assertThat(send(administrator, batch(2, 1, trusted)).get("imported").integer())
                     .isEqualTo(1);
         }
