@@ -58,8 +58,8 @@ final class UnsyncedSegmentTest {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = stepped(files);
         node.set(3, "a", new byte[1_000]);
-        snapshot(node);
-        long withinTheValue = node.log().syncedFilePosition().offset() - 500;
+        node.log().step();
+        long withinTheValue = node.log().writtenFilePosition().offset() - 500;
         node.log().requestSegmentRoll();
         node.log().step();
         snapshot(node);

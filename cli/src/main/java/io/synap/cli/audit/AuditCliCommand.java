@@ -9,12 +9,14 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.PlainTextFormatter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import io.synap.protocol.command.AuditRule;
 import io.synap.protocol.text.Times;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Lists the audit log, and prints the restore command for the moment before its latest destructive event. Stateless. */
 public final class AuditCliCommand {
@@ -45,13 +47,22 @@ public final class AuditCliCommand {
         COLUMNS.print(run.output(), events);
         CliPageFetcher.noteIfTruncated(hasMore, run.output());
         if (!run.output().isJson()) {
-            // Merged events are written late, so the first one in the list need not be the latest.
-            events.stream()
-                    .filter(event -> event.get("destructive").isTrue())
-                    .max(Comparator.comparingLong(event -> event.get("time_ms").integer()))
-                    .ifPresent(event -> run.output().note(restoreHint(run, event)));
+            // Programs delete keys all day, and that must not hide the restore command for a flush or a purge.
+            noteLatest(run, events.stream().filter(event -> !isKeyDeletion(event)));
+            noteLatest(run, events.stream().filter(AuditCliCommand::isKeyDeletion));
         }
         return ExitCodes.OK;
+    }
+
+    private static boolean isKeyDeletion(Value event) {
+        return event.get("type").text().equals(AuditRule.KEY_DELETION.type());
+    }
+
+    /** Merged events are written late, so the first one in the list need not be the latest. */
+    private static void noteLatest(CliInvocation run, Stream<Value> events) {
+        events.filter(event -> event.get("destructive").isTrue())
+                .max(Comparator.comparingLong(event -> event.get("time_ms").integer()))
+                .ifPresent(event -> run.output().note(restoreHint(run, event)));
     }
 
     private static String restoreHint(CliInvocation run, Value event) {
