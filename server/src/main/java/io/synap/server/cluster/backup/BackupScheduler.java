@@ -17,6 +17,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A backup is due one interval after the start of the last verified one. That start is replicated, and is in engine
  * time. So a restart, a failover or a step of the wall clock neither skips nor repeats a backup, and the followers and
- * replicas report the same last backup as their leader.
+ * replicas report the same last backup as their leader. A backup is also due if this node's last one is missing.
  */
 public final class BackupScheduler implements MetricSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -110,9 +111,12 @@ public final class BackupScheduler implements MetricSource, AutoCloseable {
     void runIfDue() throws InterruptedException {
         running.lockInterruptibly();
         try {
-            if (node.role() == ReplicationRole.PRIMARY && isResponsible() && nextAttempt.isExpired() && isDue()) {
-                backUp();
-                consecutiveFailures.set(0);
+            if (node.role() == ReplicationRole.PRIMARY && isResponsible() && nextAttempt.isExpired()) {
+                forgetMissingBackup();
+                if (isDue()) {
+                    backUp();
+                    consecutiveFailures.set(0);
+                }
             }
         } catch (IOException e) {
             onFailure(FilePaths.explain(e));
@@ -124,6 +128,22 @@ public final class BackupScheduler implements MetricSource, AutoCloseable {
         } finally {
             running.unlock();
         }
+    }
+
+    /** Only the member that has taken a backup can miss it, because each member may have a folder of its own. */
+    private void forgetMissingBackup() throws IOException, InterruptedException {
+        State last = lastBackup().orElse(null);
+        if (last != null && last.location().startsWith(locationPrefix())) {
+            Path backup = writer.folder().resolve(last.location().substring(locationPrefix().length()));
+            if (Files.notExists(backup)) {
+                store.write(last.withoutBackup());
+                LOG.warn("the last backup {} is missing, so another one is due", backup);
+            }
+        }
+    }
+
+    private String locationPrefix() {
+        return member.isEmpty() ? "" : member + ":";
     }
 
     private boolean isDue() {
@@ -178,7 +198,7 @@ public final class BackupScheduler implements MetricSource, AutoCloseable {
     }
 
     private State stateOf(ScheduledBackupName name, long startedMillis) {
-        return new State(name.series(), name.number(), startedMillis, (member.isEmpty() ? "" : member + ":") + name);
+        return new State(name.series(), name.number(), startedMillis, locationPrefix() + name);
     }
 
     private long wallOffsetMillis() {

@@ -2,6 +2,7 @@ package io.synap.server.cluster.erasure;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
@@ -113,6 +114,7 @@ public final class ErasureCoordinator implements AutoCloseable {
         if (!obstacles.isEmpty()) {
             throw new SynapException(ErrorCode.CLUSTER_REFUSED, "nothing was erased: " + String.join("; ", obstacles));
         }
+        List<ShardPlacement> placements = placements(client, groups);
         long id = newId();
         Map<Integer, ErasureOutcome> outcomes = new TreeMap<>();
         // A leader ends its run within a bounded time after the last progress.
@@ -124,9 +126,28 @@ public final class ErasureCoordinator implements AutoCloseable {
             }
             node.scheduler().sleep(POLL_INTERVAL);
         }
-        return groups.equals(groupsOf(client))
-                ? ErasureOutcome.merge(List.copyOf(outcomes.values()))
-                : ErasureOutcome.blocked("the cluster", "a group was added or removed meanwhile");
+        if (!groups.equals(groupsOf(client))) {
+            return ErasureOutcome.blocked("the cluster", "a group was added or removed meanwhile");
+        }
+        ErasureOutcome outcome = ErasureOutcome.merge(List.copyOf(outcomes.values()));
+        try {
+            // A group sees only the migrations during its own run, and the runs need not overlap.
+            return !outcome.obstacles().isEmpty() || placements.equals(placements(client, groups))
+                    ? outcome
+                    : ErasureOutcome.blocked("the cluster", "a shard has been migrated meanwhile");
+        } catch (SynapException e) {
+            return ErasureOutcome.blocked("the cluster", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static List<ShardPlacement> placements(ShardGroupRpcClient client, List<Integer> groups)
+            throws InterruptedException {
+        List<ShardPlacement> placements = new ArrayList<>();
+        for (int group : groups) {
+            placements.addAll(client.callWithRetry(
+                    () -> group, CHECK_TIMEOUT_MILLIS, ErasureRpcs.PLACEMENTS, () -> NoBody.INSTANCE));
+        }
+        return placements;
     }
 
     private static List<Integer> groupsOf(ShardGroupRpcClient client) {

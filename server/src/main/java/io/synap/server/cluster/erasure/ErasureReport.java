@@ -16,8 +16,12 @@ import java.util.stream.Collectors;
 public record ErasureReport(List<String> servers, List<Copy> remaining) {
     public enum Kind {
         BACKUP("backup", "delete it"),
+        BACKUP_FOLDER("backup folder", "it cannot be listed; delete the backups in it"),
         FOLDER("folder", "delete it"),
         REPLICA("replica", "run the erasure there too"),
+        PRIMARY(
+                "history files and sessions from the primary",
+                "only its erasure cleans them; unless this replica has just received one, erase there and here again"),
         DEAD_LETTERS("dead letters of the room", "they keep trimmed events; purge them, and erase again"),
         SUPERSEDED_SHARD("superseded shard", "discard it, and erase again");
 

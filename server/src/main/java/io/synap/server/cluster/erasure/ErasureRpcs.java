@@ -1,11 +1,15 @@
 package io.synap.server.cluster.erasure;
 
 import static io.synap.server.core.rpc.RpcCodec.BOOLEAN;
+import static io.synap.server.core.rpc.RpcCodec.INT32;
 import static io.synap.server.core.rpc.RpcCodec.INT64;
+import static io.synap.server.core.rpc.RpcCodec.INT8;
 import static io.synap.server.core.rpc.RpcCodec.NO_BODY;
 import static io.synap.server.core.rpc.RpcCodec.STRING;
 import static io.synap.server.core.rpc.RpcCodec.fields;
 
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.server.cluster.erasure.ErasureReport.Copy;
 import io.synap.server.cluster.erasure.ErasureReport.Kind;
 import io.synap.server.core.node.FeatureLevel;
@@ -39,6 +43,16 @@ final class ErasureRpcs {
     /** Returns the obstacles that are known in advance. */
     static final ShardGroupRpc<NoBody, List<String>> CHECK = ShardGroupRpc.of(
                     "check erasure", Effect.NONE, Idempotence.IDEMPOTENT, NO_BODY, STRING.list())
+            .sinceLevel(FeatureLevel.ERASURE);
+
+    /** Returns the group's placement of each shard. */
+    static final ShardGroupRpc<NoBody, List<ShardPlacement>> PLACEMENTS = ShardGroupRpc.of(
+                    "read placements",
+                    Effect.NONE,
+                    Idempotence.IDEMPOTENT,
+                    NO_BODY,
+                    fields(ShardPlacement.class, INT8.convert(State::ofCode, State::code), INT32, INT64)
+                            .list())
             .sinceLevel(FeatureLevel.ERASURE);
 
     /** Starts the erasure with this id, unless the leader has done so. Returns its outcome once it has ended. */

@@ -67,6 +67,7 @@ final class GroupErasure {
 
     void registerHandlers() {
         rpcClient.registerHandler(ErasureRpcs.CHECK, _ -> check());
+        rpcClient.registerHandler(ErasureRpcs.PLACEMENTS, _ -> placements());
         rpcClient.registerHandler(ErasureRpcs.ERASE, this::startOrPoll);
         rpcClient.registerHandler(ErasureRpcs.REPORT, this::onProgress);
     }

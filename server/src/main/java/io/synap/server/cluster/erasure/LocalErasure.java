@@ -5,6 +5,7 @@ import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.erasure.DataDirectoryEraser;
 import io.synap.replication.fullsync.FullSyncReceiver;
+import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.server.cluster.backup.LocalBackups;
 import io.synap.server.cluster.erasure.ErasureReport.Copy;
@@ -53,6 +54,9 @@ public final class LocalErasure {
     private final Step searchIndex;
     private final ReentrantLock filesLock = new ReentrantLock();
 
+    /** Guarded by {@link #filesLock}. */
+    private final LocalBackups backups;
+
     public LocalErasure(
             SynapConfig config,
             DataNode node,
@@ -64,13 +68,17 @@ public final class LocalErasure {
         this.persistence = persistence;
         this.replication = replication;
         this.searchIndex = searchIndex;
+        this.backups = new LocalBackups(node.scheduler());
     }
 
     /** Erases a server outside a cluster. A replica's state changes only through its primary. */
     ErasureOutcome eraseSingleServer() throws InterruptedException {
         String server = replication.replicaName();
         try {
-            List<Copy> copies = node.role() == ReplicationRole.PRIMARY ? eraseLiveState(server) : List.of();
+            PrimaryStatus primary = replication.primaryStatus();
+            List<Copy> copies = node.role() == ReplicationRole.PRIMARY
+                    ? eraseLiveState(server)
+                    : List.of(new Copy(Kind.PRIMARY, server, primary == null ? "unknown" : primary.address()));
             return ErasureOutcome.merge(List.of(eraseFiles(server, () -> {}), ErasureOutcome.ofCopies(copies)));
         } catch (IOException e) {
             return ErasureOutcome.blocked(server, String.valueOf(e.getMessage()));
@@ -119,9 +127,10 @@ public final class LocalErasure {
 
     private List<Copy> copies(String server) throws IOException {
         List<Copy> copies = new ArrayList<>();
-        for (Path backup : LocalBackups.list(config)) {
-            copies.add(new Copy(Kind.BACKUP, server, backup.toAbsolutePath().toString()));
+        for (Path backup : LocalBackups.requested(persistence.directory())) {
+            copies.add(new Copy(Kind.BACKUP, server, backup.toString()));
         }
+        config.backup().path().ifPresent(folder -> copies.addAll(backupsIn(folder, server)));
         for (Path folder : subfolders(persistence.directory())) {
             String name = String.valueOf(folder.getFileName());
             if (UNUSED_FOLDERS.stream().anyMatch(name::startsWith)
@@ -134,6 +143,17 @@ public final class LocalErasure {
             replicas.status().forEach(replica -> copies.add(new Copy(Kind.REPLICA, server, replica.name())));
         }
         return copies;
+    }
+
+    private List<Copy> backupsIn(Path folder, String server) {
+        try {
+            return backups.inBackupFolder(folder).stream()
+                    .map(backup -> new Copy(Kind.BACKUP, server, backup.toString()))
+                    .toList();
+        } catch (IOException e) {
+            LOG.warn("the backups in {} cannot be listed: {}", folder, e.getMessage());
+            return List.of(new Copy(Kind.BACKUP_FOLDER, server, folder.toString()));
+        }
     }
 
     private static List<Path> subfolders(Path folder) throws IOException {

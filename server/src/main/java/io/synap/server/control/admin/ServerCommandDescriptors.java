@@ -121,9 +121,17 @@ public final class ServerCommandDescriptors {
     private static final FieldSchema REMAINING_COPY = type(
             "RemainingCopy",
             string("kind", "The kind of place.")
-                    .oneOf("backup", "folder", "replica", "dead_letters", "superseded_shard"),
+                    .oneOf(
+                            "backup",
+                            "backup_folder",
+                            "folder",
+                            "replica",
+                            "primary",
+                            "dead_letters",
+                            "superseded_shard"),
             string("server", "The server that has it, or from which it replicates."),
-            NAME.about("The path of the folder, the name of the replica or room, or the number of the shard."));
+            NAME.about("The path of the folder, the name of the replica or room, the address of the primary,"
+                    + " or the number of the shard."));
 
     private static final FieldSchema PROFILED_METHOD = type(
             "ProfiledMethod",

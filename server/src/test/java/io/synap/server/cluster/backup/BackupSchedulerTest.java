@@ -2,10 +2,12 @@ package io.synap.server.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.synap.replication.backup.ScheduledBackupFolder;
 import io.synap.replication.backup.ScheduledBackupName;
 import io.synap.replication.backup.ScheduledBackupName.State;
+import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -225,15 +228,69 @@ final class BackupSchedulerTest {
     }
 
     @Test
-    void localBackupsAreTheRequestedAndTheScheduledOnes() throws Exception {
+    void promotedReplicaStartsItsOwnSeriesAndKeepsTheBackupsOfItsPrimary() throws Exception {
+        try (TestServer primary = start("data");
+                TestServer replica =
+                        TestServer.restarting(folder.resolve("replica"), "replication.follow=" + primary.address())) {
+            takeUntil(primary, 2);
+            replica.awaitCopyOf(primary);
+            List<ScheduledBackupName> originals = names();
+            assertThat(replica.ask("POST /api/v1/replication/promote").toString())
+                    .contains("\"changed\":true");
+
+            BackupScheduler scheduler = scheduler(replica, "backup.keep=1");
+            assertThat(scheduler.info()).containsEntry("backup_last_success_time", 0L);
+            scheduler.runIfDue();
+            scheduler.runIfDue();
+
+            assertThat(names()).containsAll(originals).hasSize(3);
+        }
+    }
+
+    @Test
+    void missingBackupNoLongerCountsAndIsReplacedAtOnce() throws Exception {
+        try (TestServer server = start("data")) {
+            BackupScheduler daily = scheduler(server);
+            daily.runIfDue();
+            Files.move(backups(), folder.resolve("removed"));
+
+            daily.runIfDue();
+            assertThat(daily.info()).containsEntry("backup_last_success_time", 0L);
+
+            Files.createDirectory(backups());
+            scheduler(server).runIfDue();
+            assertThat(numbers()).containsExactly(2L);
+        }
+    }
+
+    @Test
+    void localBackupsIncludeThoseWithoutASeriesAndTheFinalNameOfARunningOne() throws Exception {
         try (TestServer server = start("data")) {
             scheduler(server).runIfDue();
+            Path nested = Files.createDirectory(backups().resolve("helm")).resolve("2020-01-01T000000Z");
+            Files.move(backups().resolve(names().getFirst().toString()), nested);
             var _ = server.ask("POST /api/v1/backups?name=monday");
-            assertThat(LocalBackups.list(
-                            config("persistence.dir=" + folder.resolve("data"), "backup.folder=" + backups())))
-                    .containsExactly(
-                            folder.resolve("data/backups/monday"),
-                            backups().resolve(names().getFirst().toString()));
+            Path manual = Files.move(folder.resolve("data/backups/monday"), backups().resolve("monday"));
+            String running = "2020-01-01T000000Z-0000000a-1";
+            Path unfinished = Files.createDirectory(backups().resolve(".unfinished-" + running));
+            Files.createDirectories(backups().resolve("photos/2020"));
+
+            assertThat(new LocalBackups(server.node().scheduler()).inBackupFolder(backups()))
+                    .containsExactlyInAnyOrder(nested, manual, unfinished, backups().resolve(running));
+        }
+    }
+
+    @Test
+    void listingThatHangsIsAbandonedAndBlocksOnlyOneThread() {
+        CompletableFuture<List<Path>> mount = new CompletableFuture<>();
+        try (ClusterScheduler scheduler = ClusterScheduler.system()) {
+            LocalBackups local = new LocalBackups(scheduler);
+
+            assertThatThrownBy(() -> local.await(mount::get, Duration.ZERO)).hasMessageContaining("in time");
+            assertThatThrownBy(() -> local.inBackupFolder(backups())).hasMessageContaining("an earlier listing");
+
+            mount.complete(List.of());
+            Eventually.until(() -> catchThrowable(() -> local.inBackupFolder(backups())) == null);
         }
     }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.topology.ScatterGather;
+import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
 import java.lang.reflect.Field;
@@ -13,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -123,6 +126,32 @@ final class ClusterErasureTest {
                 assertThat(StoredText.find(folder, MARKS)).isEmpty();
                 marked.assertOtherDataIsIntact();
             }
+        }
+    }
+
+    @Test
+    void erasureFailsIfAShardMigratesOutsideTheRunsOfItsGroups() throws Exception {
+        try (ShardGroupCluster cluster = new ShardGroupCluster(folder, 3, null)) {
+            cluster.startFirst(3);
+            cluster.add(2);
+            cluster.add(3);
+            cluster.awaitKnown(3);
+            // A hold keeps the run of group 3 from ending.
+            var holds = cluster.member(3).log().retentionHolds();
+            holds.hold("far", cluster.member(3).log().firstSegment());
+            FutureTask<String> erasure = new FutureTask<>(() -> cluster.post(1, "/erasures", ""));
+            Thread.startVirtualThread(erasure);
+            for (int group : List.of(1, 2)) {
+                Eventually.until(() -> cluster.node(group).records().get(MemberErasure.RECORD) != null);
+                // A group starts another run only after the end of the present one.
+                ScatterGather rpcs = cluster.node(1).groups().scatterGather();
+                Eventually.holds(() -> rpcs.call(group, ErasureRpcs.ERASE, 1L).isPresent());
+            }
+
+            cluster.move("string", 2);
+            holds.release("far");
+
+            assertThat(erasure.get()).contains("ERASURE_INCOMPLETE", "the cluster: a shard has been migrated");
         }
     }
 

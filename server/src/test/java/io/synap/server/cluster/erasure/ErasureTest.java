@@ -122,6 +122,42 @@ final class ErasureTest {
     }
 
     @Test
+    void replicaNamesTheHistoryFilesThatOnlyItsPrimaryCanErase() throws Exception {
+        List<String> event = List.of(MarkedData.SEALED_EVENT);
+        try (TestServer primary = start("primary");
+                TestServer replica = start("replica", "replication.follow=" + primary.address())) {
+            MarkedData marked = new MarkedData(primary);
+            marked.store();
+            MarkedData.awaitHistoryFile(replica);
+            marked.redis("XDEL sealed 2-1");
+            replica.awaitCopyOf(primary);
+
+            assertThat(new MarkedData(replica).erase())
+                    .contains("\"kind\":\"primary\"", "history files and sessions from the primary");
+
+            marked.erase();
+            replica.awaitCopyOf(primary);
+            new MarkedData(replica).erase();
+
+            assertThat(StoredText.find(folder, event)).isEmpty();
+        }
+    }
+
+    @Test
+    void backupFolderIsNamedItselfUntilItCanBeListed() throws Exception {
+        Path backups = folder.resolve("mount");
+        try (TestServer server = start("data", "backup.folder=" + backups)) {
+            assertThat(new MarkedData(server).erase()).contains("backup folder " + backups + " (data)");
+
+            Path backup = Files.createDirectories(backups.resolve("2020-01-01T000000Z-0000000a-1"));
+
+            assertThat(new MarkedData(server).erase())
+                    .contains("backup " + backup)
+                    .doesNotContain("backup_folder");
+        }
+    }
+
+    @Test
     void holdersOfOldFilesAreNamedAsTheObstacleUntilTheyEnd() throws Exception {
         try (TestServer server = start("data")) {
             MarkedData marked = new MarkedData(server);
