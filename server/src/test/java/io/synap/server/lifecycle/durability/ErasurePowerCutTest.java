@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A power cut before any fsync of an erasure loses no live data. */
-@Tag("nightly")
-@Timeout(600)
+@Tag("ci")
+@Timeout(300)
 final class ErasurePowerCutTest {
     private static final int EVENTS = 12;
 
