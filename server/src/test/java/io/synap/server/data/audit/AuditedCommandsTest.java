@@ -283,6 +283,15 @@ final class AuditedCommandsTest {
     }
 
     @Test
+    void laterBulkDeletionDoesNotHideTheRestoreCommandOfAFlush() throws IOException {
+        redis("SET a 1", "FLUSHALL", "SET k0 1");
+        redis(IntStream.range(0, 50).mapToObj(i -> " k" + i).collect(Collectors.joining("", "DEL", "")));
+
+        assertThat(new CommandLineDriver(server.httpPort(), server.respPort()).printed("audit -n 2", ""))
+                .containsSubsequence("before the latest kv.flushall", "before the latest kv.mdel");
+    }
+
+    @Test
     void commandLinePrintsTheRestoreCommandOfTheLatestDestructiveEvent() throws IOException {
         redis("SET a 1", "FLUSHALL");
         long until = latest().required("restore_until_ms").asLong();
