@@ -27,7 +27,7 @@ public final class CommandListRenderer implements IHelpSectionRenderer {
             new Section("Logs and API monitoring", "logs requests traffic trace replay"),
             new Section("Run a server or a cluster", "demo server config cluster replica"),
             new Section("Monitor a server", "health info metrics clients audit slowlog performance profile benchmark"),
-            new Section("Back up and migrate", "backup restore snapshot doctor import export"),
+            new Section("Back up and migrate", "backup restore snapshot erase doctor import export"),
             new Section("Accounts", "user key role"),
             new Section("This program", "shell command completion exit-codes version help"));
 

@@ -49,6 +49,9 @@ public final class TestServer implements AutoCloseable {
     /** The members of tests have accounts, and mostly no certificates. */
     public static final String TRUST_LOCAL_USERS = "cluster.trust_local_users=true";
 
+    /** Another thread logs audit events after their commands, so a test that counts operations turns them off. */
+    public static final String NO_AUDIT_EVENTS = "auth.audit_events_max=0";
+
     private volatile SynapServer server;
     private volatile @Nullable Thread restarter;
     private volatile boolean requiresCleanStop;

@@ -79,6 +79,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final AuditEventAppender appender;
     private final KeyDeletionThreshold deletionThreshold = new KeyDeletionThreshold();
     private final AuditActMerger merger;
+    private final boolean isEnabled;
     private final long duplicateWindowNanos;
     private final Thread thread;
 
@@ -100,6 +101,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
      */
     public RoomAuditLog(DataNode node, String room, long eventsMax, long duplicateWindowMillis) {
         this.node = node;
+        this.isEnabled = eventsMax > 0;
         this.appender = new AuditEventAppender(node.newAccessor(), room, eventsMax, EVENT_BYTES_MAX);
         this.duplicateWindowNanos = TimeUnit.MILLISECONDS.toNanos(duplicateWindowMillis);
         this.merger = new AuditActMerger(duplicateWindowNanos);
@@ -132,14 +134,19 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     public void connect(ShardGroupRpcClient rpcClient) {
         groupRpcClient = rpcClient;
         rpcClient.registerHandler(AuditRpcs.APPEND, request -> {
-            appender.write(request.event(), request.count(), request.lostBefore());
-            rpcClient.awaitCommitted();
+            if (isEnabled) {
+                appender.write(request.event(), request.count(), request.lostBefore());
+                rpcClient.awaitCommitted();
+            }
             return NoBody.INSTANCE;
         });
     }
 
     @Override
     public void record(String type, String user, String address, Map<String, String> details) {
+        if (!isEnabled) {
+            return;
+        }
         AuditEvent event = AuditEvent.of(type, user, address, details);
         if (event.isAct()) {
             AuditEvent passed = deletionThreshold.filter(event);

@@ -283,6 +283,18 @@ final class AuditedCommandsTest {
     }
 
     @Test
+    void limitOfZeroRecordsNoEvent() throws IOException {
+        try (TestServer quiet = TestServer.start("persistence.enabled=false", TestServer.NO_AUDIT_EVENTS);
+                RespClient client = new RespClient(quiet.respPort())) {
+            var _ = client.call("SET", "a", "1");
+            assertThat(client.call("FLUSHALL")).isEqualTo("OK");
+
+            assertThat(new CommandLineDriver(quiet.httpPort(), quiet.respPort()).printed("audit", ""))
+                    .doesNotContain("kv.flushall");
+        }
+    }
+
+    @Test
     void laterBulkDeletionDoesNotHideTheRestoreCommandOfAFlush() throws IOException {
         redis("SET a 1", "FLUSHALL", "SET k0 1");
         redis(IntStream.range(0, 50).mapToObj(i -> " k" + i).collect(Collectors.joining("", "DEL", "")));
