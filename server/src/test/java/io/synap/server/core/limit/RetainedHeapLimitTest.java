@@ -29,7 +29,7 @@ final class RetainedHeapLimitTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start("persistence.enabled=false");
+        server = TestServer.start("persistence.enabled=false", TestServer.NO_AUDIT_EVENTS);
         address = server.httpAddress();
     }
 

@@ -10,6 +10,7 @@ import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.NodeHistory;
 import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +50,8 @@ class HistoryLimitsTest {
 
     @Test
     void loweredMemoryLimitSpillsStreamEventsToDiskWithoutAWriteAndEvictsNoKey() throws IOException {
-        try (HistoryServer server = new HistoryServer(data, "memory.max=64mb", "memory.policy=allkeys-lru")) {
+        try (HistoryServer server =
+                new HistoryServer(data, "memory.max=64mb", "memory.policy=allkeys-lru", TestServer.NO_AUDIT_EVENTS)) {
             var _ = server.redis.call("SETRANGE", "key", "10000000", "x");
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             server.append("r", 0, 12 * EVENTS_PER_MB);

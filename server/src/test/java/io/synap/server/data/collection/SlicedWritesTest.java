@@ -44,7 +44,7 @@ class SlicedWritesTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = TestServer.start("persistence.dir=" + folder, "server.event_loops=1");
+        server = TestServer.start("persistence.dir=" + folder, "server.event_loops=1", TestServer.NO_AUDIT_EVENTS);
         client = new RespClient(server.respPort());
         other = new RespClient(server.respPort());
     }

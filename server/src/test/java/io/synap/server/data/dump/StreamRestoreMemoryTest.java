@@ -32,7 +32,7 @@ final class StreamRestoreMemoryTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start("persistence.enabled=false");
+        server = TestServer.start("persistence.enabled=false", TestServer.NO_AUDIT_EVENTS);
         redis = new RawRespConnection(server.respPort());
     }
 

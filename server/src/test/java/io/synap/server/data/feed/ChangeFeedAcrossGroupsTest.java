@@ -11,6 +11,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +44,8 @@ final class ChangeFeedAcrossGroupsTest {
                 "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY),
                 "auth.token_secret_file=" + Files.writeString(folder.resolve("secret"), "secret".repeat(8)),
                 "persistence.segment_bytes=1mb",
-                "feed.pending_bytes_max=64kb");
+                "feed.pending_bytes_max=64kb",
+                TestServer.NO_AUDIT_EVENTS);
         groups.authorize("Bearer " + KEY);
         groups.join();
     }

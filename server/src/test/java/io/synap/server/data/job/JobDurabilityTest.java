@@ -66,8 +66,11 @@ final class JobDurabilityTest {
 
     @Test
     void jobsReportCompleteAndCancelWhileMemoryIsFull() throws IOException {
-        try (TestServer server =
-                        TestServer.start("persistence.enabled=false", "metrics.host=false", "memory.max=64mb");
+        try (TestServer server = TestServer.start(
+                        "persistence.enabled=false",
+                        "metrics.host=false",
+                        "memory.max=64mb",
+                        TestServer.NO_AUDIT_EVENTS);
                 JobTestClient jobs = connect(server).declare("")) {
             String wait = jobs.send("jobs.run", "'type':'$','key':'done','wait_ms':60000");
             var _ = jobs.run("unwanted", "");
@@ -91,8 +94,11 @@ final class JobDurabilityTest {
 
     @Test
     void historyTakesAQuarterOfMemoryAndGivesWayToOtherData() throws IOException {
-        try (TestServer server =
-                        TestServer.start("persistence.enabled=false", "metrics.host=false", "memory.max=64mb");
+        try (TestServer server = TestServer.start(
+                        "persistence.enabled=false",
+                        "metrics.host=false",
+                        "memory.max=64mb",
+                        TestServer.NO_AUDIT_EVENTS);
                 JobTestClient jobs = connect(server).declare("")) {
             long emptyBytes = server.node().budget().usedBytes();
             for (int i = 0; i < 100; i++) {

@@ -8,6 +8,7 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,6 +51,7 @@ final class MultiKeyAtomicityTest {
                 "resp.port=0",
                 "logs.enabled=false",
                 "limits.command_batch_max=100000",
+                TestServer.NO_AUDIT_EVENTS,
                 "server.event_loops=" + EVENT_LOOPS);
         redis = connect();
     }

@@ -42,7 +42,8 @@ final class PendingEventMemoryTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start("persistence.dir=" + folder, "persistence.segment_bytes=4mb");
+        server = TestServer.start(
+                "persistence.dir=" + folder, "persistence.segment_bytes=4mb", TestServer.NO_AUDIT_EVENTS);
         redis = new RespClient(server.respPort());
     }
 

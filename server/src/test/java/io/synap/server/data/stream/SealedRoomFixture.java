@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient.ErrorReply;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,7 +25,7 @@ abstract class SealedRoomFixture {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = new UncachedHistoryServer(folder);
+        server = new UncachedHistoryServer(folder, TestServer.NO_AUDIT_EVENTS);
     }
 
     @AfterAll

@@ -43,7 +43,8 @@ class UnifiedKeyspaceTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start("persistence.dir=" + folder, "persistence.segment_bytes=4mb");
+        server = TestServer.start(
+                "persistence.dir=" + folder, "persistence.segment_bytes=4mb", TestServer.NO_AUDIT_EVENTS);
         redis = new RespClient(server.respPort());
     }
 
@@ -72,13 +73,10 @@ class UnifiedKeyspaceTest {
         return HTTP.ask(server, request.replaceFirst(" ", " /api/v1"));
     }
 
-    /** The digests and sizes of all shards but that of the audit log, which writes its counts of repeated events at shutdown. */
+    /** The digests and sizes of all shards. */
     private static List<Long> state() {
         List<Long> state = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            if (index == HashSlots.shardOf("synap-audit".getBytes(StandardCharsets.UTF_8))) {
-                continue;
-            }
             Shard shard = server.node().engine().shard(index);
             shard.lock();
             try {
@@ -105,7 +103,8 @@ class UnifiedKeyspaceTest {
 
     @Test
     void infoCountsChangesSinceTheLastSave(@TempDir Path own) throws IOException {
-        try (TestServer first = TestServer.restarting(own, "persistence.segment_bytes=4mb")) {
+        try (TestServer first =
+                TestServer.restarting(own, "persistence.segment_bytes=4mb", TestServer.NO_AUDIT_EVENTS)) {
             first.redis("SET", "saved", "1");
             first.redis("SAVE");
             assertThat(first.redis("INFO")).asString().contains("rdb_changes_since_last_save:0\r");

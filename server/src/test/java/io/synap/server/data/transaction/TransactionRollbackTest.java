@@ -62,9 +62,12 @@ final class TransactionRollbackTest {
     @Test
     void failedTransactionChangesAndLogsNothingAndAReplicaAndARestartAgree(@TempDir Path folder) throws IOException {
         List<ShardState> last;
-        try (var server = TestServer.restarting(folder.resolve("primary"), NO_LOGS);
+        try (var server = TestServer.restarting(folder.resolve("primary"), NO_LOGS, TestServer.NO_AUDIT_EVENTS);
                 var replica = TestServer.restarting(
-                        folder.resolve("replica"), NO_LOGS, "replication.follow=" + server.address())) {
+                        folder.resolve("replica"),
+                        NO_LOGS,
+                        TestServer.NO_AUDIT_EVENTS,
+                        "replication.follow=" + server.address())) {
             replica.awaitCopyOf(server);
             var transactions = new RandomTransactions(clientOf(server), TAGS, random);
             for (int round = 0; round < ROUNDS; round++) {
@@ -92,7 +95,7 @@ final class TransactionRollbackTest {
         for (int round = 0; round < 2; round++) {
             Path data = folder.resolve("data" + round);
             List<ShardState> before;
-            try (var server = TestServer.restarting(data, NO_LOGS)) {
+            try (var server = TestServer.restarting(data, NO_LOGS, TestServer.NO_AUDIT_EVENTS)) {
                 var transactions = new RandomTransactions(clientOf(server), TAGS, random);
                 IntStream.range(0, ROUNDS).forEach(_ -> transactions.commit(transactions.next()));
                 // The snapshot must be long enough for rollbacks to meet its open images.
@@ -114,7 +117,7 @@ final class TransactionRollbackTest {
     }
 
     private static void assertRestartHas(Path data, List<ShardState> state) throws IOException {
-        try (var restarted = TestServer.restarting(data, NO_LOGS)) {
+        try (var restarted = TestServer.restarting(data, NO_LOGS, TestServer.NO_AUDIT_EVENTS)) {
             assertThat(stateOf(restarted)).isEqualTo(state);
         }
     }
