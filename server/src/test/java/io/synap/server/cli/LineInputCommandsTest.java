@@ -23,7 +23,11 @@ final class LineInputCommandsTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start("persistence.enabled=false", "memory.max=16mb", "memory.policy=allkeys-lru");
+        server = TestServer.start(
+                "persistence.enabled=false",
+                "memory.max=16mb",
+                "memory.policy=allkeys-lru",
+                TestServer.NO_AUDIT_EVENTS);
         synap = new CommandLineDriver(server.httpPort());
     }
 

@@ -98,7 +98,8 @@ final class UndoWindowTest {
     }
 
     private TestServer start() throws IOException {
-        return TestServer.start("persistence.dir=" + folder, "persistence.segment_bytes=1mb");
+        return TestServer.start(
+                "persistence.dir=" + folder, "persistence.segment_bytes=1mb", TestServer.NO_AUDIT_EVENTS);
     }
 
     private static void fillArchive(TestServer server) {

@@ -254,6 +254,7 @@ final class ForeignSpareTest {
     private TestServer startWithoutReplication() throws IOException {
         return TestServer.restarting(
                 folder.resolve("b"),
+                TestServer.NO_AUDIT_EVENTS,
                 "replication.enabled=false",
                 "cluster.enabled=true",
                 "cluster.node=b",
@@ -315,6 +316,7 @@ final class ForeignSpareTest {
     private static TestServer start(Path data, String name, boolean isSpare, String... nodes) throws IOException {
         return TestServer.restarting(
                 data,
+                TestServer.NO_AUDIT_EVENTS,
                 "cluster.enabled=true",
                 "cluster.spare=" + isSpare,
                 "cluster.node=" + name,

@@ -343,7 +343,7 @@ final class ClusterPromotionTest {
     @Test
     @Tag("nightly")
     void replicaOfASingleGroupBecomesAClusterThatCanAddAGroup() throws Exception {
-        TwoGroupCluster separate = new TwoGroupCluster(folder.resolve("live"));
+        TwoGroupCluster separate = new TwoGroupCluster(folder.resolve("live"), TestServer.NO_AUDIT_EVENTS);
         resources.add(separate);
         var _ = set(separate.member(1), "cart", "full");
         replicas.put(
@@ -362,7 +362,7 @@ final class ClusterPromotionTest {
 
     @Test
     void replicaWithAccountsAndWithoutTlsIsRefusedBeforeItsCommit() throws Exception {
-        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"));
+        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"), TestServer.NO_AUDIT_EVENTS);
         resources.add(live);
         String key = "the-key-of-the-administrator";
         TestServer replica = start(
@@ -382,7 +382,7 @@ final class ClusterPromotionTest {
     }
 
     private TwoGroupCluster startWithReplicas() throws IOException {
-        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"));
+        TwoGroupCluster live = new TwoGroupCluster(folder.resolve("live"), TestServer.NO_AUDIT_EVENTS);
         resources.add(live);
         var _ = live.join();
         for (int group = 1; group <= 2; group++) {

@@ -37,6 +37,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -58,8 +59,8 @@ class ReplicationServerTest {
 
     @BeforeEach
     void start() throws IOException {
-        one = TestServer.restarting(folder.resolve("one"));
-        two = TestServer.restarting(folder.resolve("two"));
+        one = startServer(folder.resolve("one"));
+        two = startServer(folder.resolve("two"));
         one.redis("SET", "a", "1");
     }
 
@@ -126,7 +127,7 @@ class ReplicationServerTest {
         one.close();
         two.close();
 
-        two = TestServer.restarting(folder.resolve("two"), "persistence.snapshot.interval_seconds=1");
+        two = startServer(folder.resolve("two"), "persistence.snapshot.interval_seconds=1");
         Snapshotter snapshots = two.persistence().snapshots();
         // The checks are a second apart, so the interval has passed at the second one.
         Eventually.until(() -> snapshots.dueCheckCount() >= 3);
@@ -164,12 +165,12 @@ class ReplicationServerTest {
         Path snapshot = damageSnapshot(data);
 
         assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
-        try (var _ = TestServer.restarting(folder.resolve("empty"), port)) {
+        try (var _ = startServer(folder.resolve("empty"), port)) {
             assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
         }
         assertThat(snapshot).hasContent("damaged");
 
-        one = TestServer.restarting(folder.resolve("one"), port);
+        one = startServer(folder.resolve("one"), port);
         startSecond();
         two.awaitCopyOf(one);
         assertThat(two.redis("GET", "a")).isEqualTo("1");
@@ -181,7 +182,7 @@ class ReplicationServerTest {
         // The first sync from an empty primary is complete at sequence 0.
         one.close();
         two.close();
-        one = TestServer.restarting(folder.resolve("empty"), THROTTLED);
+        one = startServer(folder.resolve("empty"), THROTTLED);
         String follow = "replication.follow=" + one.address();
         startSecond(follow);
         two.awaitCopyOf(one);
@@ -202,7 +203,7 @@ class ReplicationServerTest {
     void partlySyncedReplicaStillRejectsReadsAfterLosingItsStateFile() throws IOException {
         one.close();
         two.close();
-        one = TestServer.restarting(folder.resolve("one"), THROTTLED);
+        one = startServer(folder.resolve("one"), THROTTLED);
         assertThat(one.redis("SAVE")).isEqualTo("OK");
         writeSlowValue();
         String follow = "replication.follow=" + one.address();
@@ -218,7 +219,7 @@ class ReplicationServerTest {
         assertThat(folder.resolve("two/replaced/MANIFEST")).exists();
 
         one.close();
-        one = TestServer.restarting(folder.resolve("one"));
+        one = startServer(folder.resolve("one"));
         startSecond("replication.follow=" + one.address());
         two.awaitCopyOf(one);
         assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
@@ -258,7 +259,17 @@ class ReplicationServerTest {
     /** Starts the second server like the main program, which quarantines damaged data. */
     private void startSecond(String... settings) throws IOException {
         two = TestServer.restarting(
-                config -> SynapServer.start(LoadedConfig.of(config)), folder.resolve("two"), settings);
+                config -> SynapServer.start(LoadedConfig.of(config)), folder.resolve("two"), withoutAudit(settings));
+    }
+
+    private static TestServer startServer(Path data, String... settings) throws IOException {
+        return TestServer.restarting(data, withoutAudit(settings));
+    }
+
+    /** The tests count operations, and an audit event is one. */
+    private static String[] withoutAudit(String... settings) {
+        return Stream.concat(Stream.of(TestServer.NO_AUDIT_EVENTS), Stream.of(settings))
+                .toArray(String[]::new);
     }
 
     @Test
@@ -306,7 +317,7 @@ class ReplicationServerTest {
     void replicaEmitsTheSameKeyspaceNotificationsAsItsPrimary() throws IOException {
         two.close();
         // Its log is hardly ever synced, and notifications do not wait for that.
-        two = TestServer.restarting(folder.resolve("two"), "persistence.fsync=os");
+        two = startServer(folder.resolve("two"), "persistence.fsync=os");
         followWithRedis();
         try (RespClient primary = subscribed(one);
                 RespClient replica = subscribed(two)) {
@@ -383,7 +394,7 @@ class ReplicationServerTest {
                 .asText()
                 .equals(name));
         two.awaitCopyOf(one);
-        try (TestServer other = TestServer.restarting(folder.resolve("other"), "replication.name=two")) {
+        try (TestServer other = startServer(folder.resolve("other"), "replication.name=two")) {
             assertThat(refusal(other, one.address())).contains("another replica has the name two");
         }
     }
@@ -408,7 +419,7 @@ class ReplicationServerTest {
     @Test
     void serverStartsEvenIfReplicationPortIsInUse() throws IOException {
         String taken = one.address().replaceFirst(".*:", "");
-        try (TestServer third = TestServer.restarting(folder.resolve("third"), "replication.port=" + taken)) {
+        try (TestServer third = startServer(folder.resolve("third"), "replication.port=" + taken)) {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
             assertThat(refusal(two, "127.0.0.1:" + third.respPort())).contains("it accepts no replicas");
         }
@@ -417,7 +428,7 @@ class ReplicationServerTest {
     @Test
     void primaryShutdownWaitsForReplicaToCatchUp() throws IOException {
         one.close();
-        one = TestServer.restarting(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
+        one = startServer(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
         followWithRedis();
         String large = "x".repeat(500_000);
         for (int i = 0; i < 5; i++) {
@@ -446,9 +457,9 @@ class ReplicationServerTest {
     @Test
     void replicaofErrorExplainsThatPrimaryNeedsASecretOrHasPersistenceDisabled() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
-        try (TestServer guarded = TestServer.restarting(folder.resolve("guarded"), "auth.admin_key_file=" + key);
+        try (TestServer guarded = startServer(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());
-                TestServer memory = TestServer.restarting(folder.resolve("memory"), "persistence.enabled=false")) {
+                TestServer memory = startServer(folder.resolve("memory"), "persistence.enabled=false")) {
             assertThat(administrator.call("AUTH", "key-of-the-administrator")).isEqualTo("OK");
 
             assertThat(refusal(two, "127.0.0.1:" + administrator.call("REPLCONF", "SYNAP-PORT")))
@@ -460,7 +471,7 @@ class ReplicationServerTest {
     @Test
     void evictionsOnThePrimaryAppearInTheReplicasEvictedKeysStatistic() throws IOException {
         one.close();
-        one = TestServer.restarting(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
+        one = startServer(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
         followWithRedis();
         for (int i = 0; i < 100; i++) {
             assertThat(one.redis("SET", "large" + i, "x".repeat(250_000))).isEqualTo("OK");
@@ -485,8 +496,8 @@ class ReplicationServerTest {
     @Test
     void replicaCannotBePromotedBeforeInitialFullSync() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                TestServer empty = TestServer.restarting(
-                        folder.resolve("empty"), "replication.follow=127.0.0.1:" + silent.getLocalPort())) {
+                TestServer empty =
+                        startServer(folder.resolve("empty"), "replication.follow=127.0.0.1:" + silent.getLocalPort())) {
             assertThat(empty.ask("GET /api/v1/replication").path("role").asText())
                     .isEqualTo("loading");
             assertThat((String) empty.redis("INFO", "persistence")).contains("loading:1\r\n");

@@ -22,8 +22,8 @@ final class SequenceCarryTest {
     void transactionsReplicationAndRestartStillWorkWhenSequenceNumbersExceed32Bits(@TempDir Path folder)
             throws IOException {
         String small = "persistence.segment_bytes=4mb";
-        try (TestServer one = TestServer.restarting(folder.resolve("one"), small);
-                TestServer two = TestServer.restarting(folder.resolve("two"), small);
+        try (TestServer one = TestServer.restarting(folder.resolve("one"), small, TestServer.NO_AUDIT_EVENTS);
+                TestServer two = TestServer.restarting(folder.resolve("two"), small, TestServer.NO_AUDIT_EVENTS);
                 RespClient watcher = new RespClient(one.respPort())) {
             ShardSequenceJump.to(SKIPPED - 3, "hot", one.node(), one.log());
             one.redis("INCR", "hot");
@@ -44,7 +44,7 @@ final class SequenceCarryTest {
             Eventually.until(() -> List.of("master", 3L, replicas).equals(one.redis("ROLE")));
             assertThat(one.redis("INFO", "persistence")).asString().contains("rdb_changes_since_last_save:5\r");
         }
-        try (TestServer again = TestServer.restarting(folder.resolve("one"), small)) {
+        try (TestServer again = TestServer.restarting(folder.resolve("one"), small, TestServer.NO_AUDIT_EVENTS)) {
             assertThat(again.redis("INCR", "hot")).isEqualTo(7L);
         }
     }

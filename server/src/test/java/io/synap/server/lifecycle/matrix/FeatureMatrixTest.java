@@ -292,7 +292,7 @@ class FeatureMatrixTest {
     @Tag("nightly")
     void atMemoryLimitReadsAndDeletesWorkAndRejectedWritesHaveNoEffect() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.MEMORY);
-                TestServer server = start("data", "memory.max=64mb")) {
+                TestServer server = start("data", "memory.max=64mb", TestServer.NO_AUDIT_EVENTS)) {
             MatrixClient client = matrix.client(server);
             matrix.create(client);
             client.succeed("SETRANGE filler 17000000 x");
@@ -321,7 +321,7 @@ class FeatureMatrixTest {
             fillMemory(client);
             long used = usedMemory(client);
             server.instance().close();
-            try (TestServer restarted = start("data", "memory.max=" + used)) {
+            try (TestServer restarted = start("data", "memory.max=" + used, TestServer.NO_AUDIT_EVENTS)) {
                 MatrixClient next = matrix.client(restarted);
                 matrix.concurrently("after a restart", row -> row.assertUnchanged(next));
                 matrix.inTurn("delete", row -> {

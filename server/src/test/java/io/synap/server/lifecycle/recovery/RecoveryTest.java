@@ -144,6 +144,7 @@ class RecoveryTest {
                         "persistence.snapshot.log_bytes=1gb",
                         "http.enabled=false",
                         "resp.port=0",
+                        TestServer.NO_AUDIT_EVENTS,
                         // Nothing expires between the look at the live state and the stop.
                         "expiry.interval_millis=60000"));
     }
