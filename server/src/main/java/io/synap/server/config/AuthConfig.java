@@ -32,7 +32,10 @@ public record AuthConfig(
         @Setting(value = "synap-audit", about = "Room with the audit log, which only administrators can read.")
         String auditRoom,
 
-        @Setting(value = "100000", range = "0..100000000", about = "Maximum number of events in the audit log; 0 records none.")
+        @Setting(
+                value = "100000",
+                range = "0..100000000",
+                about = "Maximum number of events in the audit log; 0 records none.")
         int auditEventsMax,
 
         OidcConfig oidc) {

@@ -134,7 +134,8 @@ public final class BackupScheduler implements MetricSource, AutoCloseable {
     private void forgetMissingBackup() throws IOException, InterruptedException {
         State last = lastBackup().orElse(null);
         if (last != null && last.location().startsWith(locationPrefix())) {
-            Path backup = writer.folder().resolve(last.location().substring(locationPrefix().length()));
+            Path backup = writer.folder()
+                    .resolve(last.location().substring(locationPrefix().length()));
             if (Files.notExists(backup)) {
                 store.write(last.withoutBackup());
                 LOG.warn("the last backup {} is missing, so another one is due", backup);

@@ -270,13 +270,15 @@ final class BackupSchedulerTest {
             Path nested = Files.createDirectory(backups().resolve("helm")).resolve("2020-01-01T000000Z");
             Files.move(backups().resolve(names().getFirst().toString()), nested);
             var _ = server.ask("POST /api/v1/backups?name=monday");
-            Path manual = Files.move(folder.resolve("data/backups/monday"), backups().resolve("monday"));
+            Path manual =
+                    Files.move(folder.resolve("data/backups/monday"), backups().resolve("monday"));
             String running = "2020-01-01T000000Z-0000000a-1";
             Path unfinished = Files.createDirectory(backups().resolve(".unfinished-" + running));
             Files.createDirectories(backups().resolve("photos/2020"));
 
             assertThat(new LocalBackups(server.node().scheduler()).inBackupFolder(backups()))
-                    .containsExactlyInAnyOrder(nested, manual, unfinished, backups().resolve(running));
+                    .containsExactlyInAnyOrder(
+                            nested, manual, unfinished, backups().resolve(running));
         }
     }
 

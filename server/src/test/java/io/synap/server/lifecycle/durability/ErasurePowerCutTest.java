@@ -39,9 +39,10 @@ final class ErasurePowerCutTest {
             String events = redis(http, first, "XRANGE sealed - +");
             assertThat(events).contains("\"1-1\"", "\"12-1\"").doesNotContain("\"2-1\"");
 
-            List<SimulatedFileStore> powerCuts = first.powerCutsDuring(() -> assertThat(
-                            http.ask(first.server(), KEY, "POST /api/v1/erasures").toString())
-                    .contains("\"servers\""));
+            List<SimulatedFileStore> powerCuts =
+                    first.powerCutsDuring(() -> assertThat(http.ask(first.server(), KEY, "POST /api/v1/erasures")
+                                    .toString())
+                            .contains("\"servers\""));
 
             assertThat(powerCuts).hasSizeGreaterThan(5);
             for (SimulatedFileStore remains : powerCuts) {
