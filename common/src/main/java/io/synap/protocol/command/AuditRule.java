@@ -12,8 +12,11 @@ import java.util.List;
  *     protocol they name the arguments after the command or subcommand, in order
  */
 public record AuditRule(Kind kind, String type, String subcommand, List<String> arguments) {
-    /** The number of keys from which a deletion can be a page of a deletion by pattern. */
-    public static final int BULK_DELETION_KEYS_MIN = 2;
+    /**
+     * The number of keys from which a deletion can be a page of a deletion by pattern. It is the default page of SCAN.
+     * Recording a shorter deletion would cost more than executing it.
+     */
+    public static final int BULK_DELETION_KEYS_MIN = 10;
 
     /** The rule of the commands that delete keys by name. */
     public static final AuditRule KEY_DELETION = new AuditRule(Kind.KEY_DELETION, "kv.mdel", "", List.of());

@@ -1,6 +1,7 @@
 package io.synap.protocol.text;
 
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -29,6 +30,8 @@ public final class Times {
     private static final Pattern EPOCH_MILLIS = Pattern.compile("\\d{12,13}");
     private static final Pattern RELATIVE =
             Pattern.compile("(?:in +|\\+)(?<ahead>.+)|(?<ago>.+?) +ago", Pattern.CASE_INSENSITIVE);
+    private static final Pattern UNIT_WORD =
+            Pattern.compile("(?<![a-z])(?:second|minute|hour|day)s?", Pattern.CASE_INSENSITIVE);
     private static final Pattern ABSOLUTE = Pattern.compile(
             "(?<day>\\d{4}-\\d\\d-\\d\\d|yesterday|today|tomorrow)?"
                     + "(?:(?:^|T| +)(?<time>\\d\\d?:[\\d:.]+) *(?<zone>\\S+)?)?",
@@ -78,8 +81,8 @@ public final class Times {
                 String ahead = relative.group("ahead");
                 return now.plus(
                                 ahead != null
-                                        ? Durations.parse(ahead)
-                                        : Durations.parse(relative.group("ago")).negated())
+                                        ? parseDuration(ahead)
+                                        : parseDuration(relative.group("ago")).negated())
                         .toInstant();
             }
             if (!stripped.isEmpty() && absolute.matches()) {
@@ -89,6 +92,12 @@ public final class Times {
             throw new IllegalArgumentException(refusal(text, isFuture), e);
         }
         throw new IllegalArgumentException(refusal(text, isFuture));
+    }
+
+    /** Also accepts units as words, as in {@code 3 days}. */
+    private static Duration parseDuration(String text) {
+        return Durations.parse(
+                UNIT_WORD.matcher(text).replaceAll(word -> word.group().substring(0, 1)));
     }
 
     private static String refusal(String text, boolean isFuture) {
