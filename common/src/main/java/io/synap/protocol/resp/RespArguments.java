@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A request's arguments as ranges of native memory. Confined to its parser's thread; valid until the parser continues
  * or the memory moves.
  */
-public final class RespArguments {
+public final class RespArguments implements RespWords {
     /** The maximum length of the range array that is retained between requests. */
     private static final int RETAINED_LENGTH_MAX = 16 * 1024;
 
@@ -35,7 +35,7 @@ public final class RespArguments {
     private int count;
     private long copiedBytes;
 
-    /** The number of arguments, the command's name included. */
+    @Override
     public int count() {
         return count;
     }
@@ -62,9 +62,14 @@ public final class RespArguments {
         return ranges.length <= RETAINED_LENGTH_MAX ? 0 : (long) ranges.length * Integer.BYTES;
     }
 
-    /** Whether an argument is this word, ignoring case; the word must be in upper case. */
+    @Override
     public boolean is(int index, String upperCaseWord) {
         return RespText.equalsIgnoreCase(address(index), length(index), upperCaseWord);
+    }
+
+    @Override
+    public long integerOrZero(int index) {
+        return RespText.isLong(address(index), length(index)) ? RespText.toLong(address(index), length(index)) : 0;
     }
 
     /** An argument as a string, each byte decoded as Latin-1, so that it can be converted back exactly. */

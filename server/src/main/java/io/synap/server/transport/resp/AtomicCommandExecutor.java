@@ -7,11 +7,11 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -59,7 +59,7 @@ public final class AtomicCommandExecutor {
      */
     long shardMaskOf(CommandSpec spec, RespArguments arguments) {
         if (spec.keys().hasKeys()) {
-            return ShardRedirectCheck.shardsOf(spec.keys(), arguments);
+            return CommandShards.maskOf(spec.keys(), arguments);
         }
         boolean usesNoShard =
                 spec.family() == CommandFamily.PUBSUB || COMMANDS_WITHOUT_SHARDS.contains(spec.redisName());

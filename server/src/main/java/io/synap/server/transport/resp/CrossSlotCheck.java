@@ -4,7 +4,6 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.transport.resp.key.RespKeyArguments;
 
 /**
  * Enforces the Redis Cluster rule that all keys of a command, a transaction or a script hash to one slot. The rule
@@ -52,8 +51,7 @@ public final class CrossSlotCheck {
 
     /** Returns the slot of a command's keys, or {@link #NONE} or {@link #SEVERAL}. */
     public static int slotOf(RespCommandEntry command, RespArguments arguments) {
-        return (int) RespKeyArguments.foldKeys(
-                command.spec().keys(),
+        return (int) command.spec().keys().fold(
                 arguments,
                 0,
                 NONE,

@@ -147,7 +147,7 @@ public final class MultiExecTransaction {
         }
         appendToQueue(arguments, Math.toIntExact(size), call.reply().allocator);
         // The fold counts the command's keys.
-        admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
+        admission.add(spec, size, spec.keys().fold(arguments, 0, 0, (keys, _, _) -> keys + 1));
         boolean hasUndeclaredKeys = command.transactionRole() == TransactionRole.USES_UNDECLARED_KEYS;
         logBytes += command.writes() || (hasUndeclaredKeys && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)

@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -270,7 +271,7 @@ final class RespCommandDispatcher {
             if (node.longScriptLocks().isAnyHeld()) {
                 // Check the script locks of all shards before the command changes any key.
                 node.longScriptLocks()
-                        .ensureFree(ShardRedirectCheck.shardsOf(command.spec().keys(), arguments));
+                        .ensureFree(CommandShards.maskOf(command.spec().keys(), arguments));
             }
             call.execute(command);
         } catch (ShardBusyException e) {

@@ -6,6 +6,7 @@ import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -35,7 +36,7 @@ public final class ShardRedirectCheck {
             return false;
         }
         try {
-            access.requireShardsServed(shardsOf(keys, arguments), firstSlot(keys, arguments));
+            access.requireShardsServed(CommandShards.maskOf(keys, arguments), firstSlot(keys, arguments));
             return false;
         } catch (ShardNotServedException e) {
             if (topology.shouldWaitFor(e.shard())) {
@@ -66,31 +67,15 @@ public final class ShardRedirectCheck {
         }
         // The key specification misses the keys of some subcommands, so mustWait would not redirect a retry. Unless the
         // shard is still migrating, the redirect is sent here, with the slot taken from the arguments.
-        if ((shardsOf(keys, arguments) & 1L << notServed.shard()) == 0 && !topology.shouldWaitFor(notServed.shard())) {
+        if ((CommandShards.maskOf(keys, arguments) & 1L << notServed.shard()) == 0
+                && !topology.shouldWaitFor(notServed.shard())) {
             throw notServed.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
         }
     }
 
-    /** The shards of the keys of a command; bit i is shard i. */
-    public static long shardsOf(KeySpec keys, RespArguments arguments) {
-        if (keys.hasAtMostOneKey()) {
-            int keyIndex = keys.first();
-            return keyIndex == 0 || keyIndex >= arguments.count()
-                    ? 0
-                    : 1L << HashSlots.shardOf(arguments.address(keyIndex), arguments.length(keyIndex));
-        }
-        return RespKeyArguments.foldKeys(
-                keys,
-                arguments,
-                0,
-                0,
-                (mask, args, key) -> mask | 1L << HashSlots.shardOf(args.address(key), args.length(key)));
-    }
-
     /** The slot of the first key of a command; -1 if it has none. */
     public static int firstSlot(KeySpec keys, RespArguments arguments) {
-        return (int) RespKeyArguments.foldKeys(
-                keys,
+        return (int) keys.fold(
                 arguments,
                 0,
                 -1,
