@@ -40,6 +40,7 @@ final class EndToEndHeaders {
             "x-synap-member-ticket",
             "x-synap-member-heartbeat",
             "x-synap-member-lost",
+            "x-synap-member-return",
             "x-synap-member-again");
 
     private EndToEndHeaders() {}

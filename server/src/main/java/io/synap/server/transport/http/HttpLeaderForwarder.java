@@ -2,7 +2,6 @@ package io.synap.server.transport.http;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
-import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
@@ -10,7 +9,6 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.socket.HttpClientFactory;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -18,6 +16,7 @@ import io.synap.server.transport.http.grpc.GrpcCall;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -35,9 +34,7 @@ import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,13 +47,17 @@ import org.slf4j.LoggerFactory;
  * <p>A request takes these steps:
  *
  * <ol>
- * <li>{@link LeaderRouter} finds the leader, which is that of another group if a {@link DirectRoute} says so. If this node
- * has become the leader, the request runs locally. If no leader is found in time, it fails with NO_LEADER.
+ * <li>{@link LeaderRouter} finds the leader for the request's shard. If that is this node, the request runs locally. If
+ * no leader is found in time, it fails with NO_LEADER.
  * <li>The request gets a pooled connection and a ticket: a fencing token that this node revokes when it abandons the
  * request, so that the leader cannot start it later. A WebSocket upgrade gets a {@link TcpTunnel} instead of a pooled
  * connection.
  * <li>The request body and the response are streamed with backpressure.
  * </ol>
+ *
+ * <p>A request is <em>returnable</em> if its sender has the whole body and can reach every shard group. A receiver
+ * does not forward such a request. It returns it unexecuted with its shard, and the sender starts again at the first
+ * step. The receiver does forward a streamed body, a WebSocket upgrade, and the requests of a relay or of version 1.2.
  *
  * <p>If the leader is lost before the response starts, the request is retried if {@link HttpMemberRouting} finds that
  * safe. Otherwise it fails with LEADER_LOST, and its outcome is unknown. A response that has started is aborted, so
@@ -76,8 +77,14 @@ final class HttpLeaderForwarder {
      */
     private static final int GROUP_HOPS_MAX = 4;
 
-    /** How often a long poll may restart the timeout for finding a leader. */
-    private static final int TIMEOUT_RESTARTS_MAX = 3;
+    /** How often a request may restart the timeout for finding a leader: for another shard, or after a long poll. */
+    private static final int TIMEOUT_RESTARTS_MAX = 4;
+
+    /** A long poll restarts that timeout only if it has used this much of it. */
+    private static final long RESTART_AFTER_MILLIS = 1_000;
+
+    /** The status of a returned request: Misdirected Request (RFC 9110, section 15.5.20). */
+    private static final int RETURNED_STATUS = 421;
 
     /**
      * How long a request may stay at a former leader after a leadership transfer. That node forwards its open requests,
@@ -134,149 +141,213 @@ final class HttpLeaderForwarder {
     }
 
     /**
-     * Forwards a request to the leader of this shard group, or along its direct route. The body must be unread.
+     * Forwards a request to the leader that serves a shard, or returns it to its sender. The body must be complete or
+     * unread.
      *
-     * @param localHandler executes the request if this node has become the leader
+     * @param shard a shard, or {@link ShardGroupTopology#LEADER} for the leader of this node's group
+     * @param localHandler executes the request if this node has become that leader
      */
-    void forwardToLeader(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
+    void forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
         pauseReading(exchange);
-        markForwarded(exchange);
-        new RetryableRequest(exchange, ShardGroupTopology.LEADER) {
-            @Override
-            public void executeLocally() {
-                if (!abandonIfClosed(exchange)) {
-                    resumeReading(exchange);
-                    runLocally(exchange, localHandler);
-                }
-            }
-
-            @Override
-            public void onLeaderTimeout() {
-                if (!abandonIfClosed(exchange)) {
-                    sendError(exchange, ErrorCode.NO_LEADER);
-                }
-            }
-
-            @Override
-            public void forward(Server leader, Runnable retry) {
-                if (abandonIfClosed(exchange)) {
-                    return;
-                }
-                if (ShardGroupConnector.mode(exchange).survivesFailover()) {
-                    // This is another node's internal WebSocket. It is refused with NO_LEADER instead of being
-                    // forwarded, because that node must know which leader its connection depends on.
-                    onLeaderTimeout();
-                } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange) || mustAwaitFence(leader)) {
-                    retry.run();
-                } else {
-                    acquireTicketAndSend(
-                            exchange,
-                            leader,
-                            leaderRequestOptions(exchange, leader),
-                            HttpLeaderForwarder::streamBody,
-                            retry,
-                            () -> resend(retry));
-                }
-            }
-        }.route();
-    }
-
-    /**
-     * Forwards a request to the shard group that serves a shard. The body must be fully read, or be an unopened stream.
-     *
-     * @param localHandler executes the request if the shard has returned to this node
-     * @return false if the request has reached the hop limit, or if a part of its response was sent
-     */
-    boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
-        String hops = Objects.requireNonNullElse(exchange.memberHeader(HeaderNames.GROUP_HOPS), "");
-        // Each shard group appends one "+" to the header, so its length is the hop count.
-        if (hops.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
-            return false;
+        exchange.connection.setForwarded(true);
+        if (exchange.dispatcher.routing.mayLongPoll(exchange)) {
+            // Treats a half-close as a disconnect, so that no message is delivered to a client that may be gone.
+            exchange.connection.markLongPoll();
         }
-        markForwarded(exchange);
-        new RetryableRequest(exchange, shard) {
-            @Override
-            public void executeLocally() {
-                // Runs in a separate task, because the handler may be the caller.
-                vertx.runOnContext(later -> {
-                    if (!abandonIfClosed(exchange)) {
-                        // The handler runs again from the start, so its earlier deferral no longer applies.
-                        exchange.deferred = false;
-                        runLocally(exchange, localHandler);
-                    }
-                });
-            }
-
-            @Override
-            public void onLeaderTimeout() {
-                fail(ErrorCode.NO_LEADER);
-            }
-
-            private void fail(ErrorCode code) {
-                if (!abandonIfClosed(exchange)) {
-                    sendError(exchange, code);
-                }
-            }
-
-            @Override
-            public void forward(Server leader, Runnable retry) {
-                if (abandonIfClosed(exchange)) {
-                    return;
-                }
-                if (mustAwaitFence(leader)) {
-                    retry.run();
-                } else {
-                    RequestOptions options =
-                            leaderRequestOptions(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, hops + "+");
-                    // The count of hops between members restarts in the next shard group.
-                    options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
-                    acquireTicketAndSend(
-                            exchange, leader, options, HttpLeaderForwarder::sendBody, retry, () -> resend(retry));
-                }
-            }
-        }.route();
-        return true;
+        new RoutedRequest(exchange, shard, localHandler).route();
     }
 
-    /**
-     * A request that waits for a leader. The router calls {@code forward}, {@code executeLocally} or
-     * {@code onLeaderTimeout}.
-     */
-    private abstract class RetryableRequest implements LeaderRouter.Request {
-        private final HttpServerExchange routed;
-        private final int shard;
-        private final @Nullable DirectRoute directRoute;
+    /** Returns false if the request has reached the hop limit, or if a part of its response was sent. */
+    static boolean mayForward(HttpServerExchange exchange) {
+        return groupHops(exchange).length() < GROUP_HOPS_MAX
+                && !exchange.request().response().headWritten();
+    }
+
+    /** Returns one "+" for each hop of the request to another shard group. */
+    private static String groupHops(HttpServerExchange exchange) {
+        return Objects.requireNonNullElse(exchange.memberHeader(HeaderNames.GROUP_HOPS), "");
+    }
+
+    /** A request on its way to a leader. The router calls one of the three public methods for each attempt. */
+    private final class RoutedRequest implements LeaderRouter.Request {
+        private final HttpServerExchange exchange;
+        private final Consumer<HttpServerExchange> localHandler;
+        private int shard;
         private int timeoutRestarts;
 
-        /** @param shard the shard that determines the destination, or {@link ShardGroupTopology#LEADER} */
-        RetryableRequest(HttpServerExchange exchange, int shard) {
-            this.routed = exchange;
-            this.shard = shard;
-            this.directRoute =
-                    shard == ShardGroupTopology.LEADER ? exchange.dispatcher.routing.directRoute(exchange) : null;
-            exchange.writtenShards = shard == ShardGroupTopology.LEADER
-                    ? exchange.dispatcher.routing.writtenShards(exchange, directRoute)
-                    : 0;
-        }
+        /** The request's elapsed time at the last start of the timeout for finding a leader. */
+        private long routedAtMillis;
 
-        boolean mustAwaitFence(Server leader) {
-            return leader.group() == ShardGroupTopology.OWN && router.blocksLeaderPath(routed.writtenShards);
+        RoutedRequest(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
+            this.exchange = exchange;
+            this.shard = shard;
+            this.localHandler = localHandler;
         }
 
         void route() {
-            if (directRoute == null) {
-                router.routeToLeader(shard, this);
-            } else {
-                router.routeToLeader(directRoute, this);
+            routedAtMillis = totalElapsedMillis(exchange);
+            router.routeToLeader(shard, this);
+        }
+
+        @Override
+        public void executeLocally() {
+            runAfterHandler(() -> {
+                // This node must now end the request if the client's permissions change.
+                exchange.connection.setForwarded(false);
+                // The handler runs again from the start, so its earlier deferral no longer applies.
+                exchange.deferred = false;
+                localHandler.accept(exchange);
+            });
+        }
+
+        /** Continues the request in a separate task, because its handler may be the caller. */
+        private void runAfterHandler(Runnable action) {
+            vertx.runOnContext(_ -> {
+                if (!abandonIfClosed(exchange)) {
+                    resumeReading(exchange);
+                    action.run();
+                }
+            });
+        }
+
+        @Override
+        public void onLeaderTimeout() {
+            if (!abandonIfClosed(exchange)) {
+                sendError(exchange, ErrorCode.NO_LEADER);
             }
         }
 
-        /**
-         * Retries after a lost leader. Only a long poll gets a fresh timeout for finding a leader, because it may have
-         * used up the timeout at the former leader.
-         */
-        void resend(Runnable retry) {
-            if (routed.dispatcher.routing.mayLongPoll(routed) && timeoutRestarts++ < TIMEOUT_RESTARTS_MAX) {
+        @Override
+        public void forward(Server leader, Runnable retry) {
+            if (abandonIfClosed(exchange)) {
+                return;
+            }
+            boolean isOwnGroup = leader.group() == ShardGroupTopology.OWN;
+            if (exchange.memberHeader(HeaderNames.MEMBER_RETURN) != null) {
+                // The request has waited here for the end of an election or a cutover, so its sender need not poll.
+                runAfterHandler(this::returnToSender);
+            } else if (isOwnGroup && ShardGroupConnector.mode(exchange).survivesFailover()) {
+                // This is another node's internal WebSocket. It is refused with NO_LEADER instead of being
+                // forwarded, because that node must know which leader its connection depends on.
+                onLeaderTimeout();
+            } else if (leader.ports().http() == 0 || (isOwnGroup && wasForwardedTwice(exchange))) {
+                retry.run();
+            } else {
+                router.acquireTicket(leader, ticket -> connect(leader, ticket, retry), retry);
+            }
+        }
+
+        private void returnToSender() {
+            exchange.loginAudit = null;
+            exchange.reset();
+            exchange.setStatus(RETURNED_STATUS).addResponseHeader(HeaderNames.MEMBER_RETURN, Integer.toString(shard));
+            responseWriter.send(exchange);
+        }
+
+        private void connect(Server leader, Ticket ticket, Runnable retry) {
+            RequestOptions options = requestOptions(exchange, leader, ticket);
+            if (exchange.isWebSocketUpgrade) {
+                Consumer<NetSocket> tunnel = socket -> startTunnel(exchange, leader, ticket, options, socket);
+                router.connect(leader, leader.ports().http(), tls, tunnel, retry);
+            } else {
+                LeaderRouter.openWithTimeout(
+                        openRequest(options),
+                        request -> sendAndRelay(request, leader, ticket, retry),
+                        HttpClientRequest::reset,
+                        retry);
+            }
+        }
+
+        private void sendAndRelay(HttpClientRequest request, Server leader, Ticket ticket, Runnable retry) {
+            HttpServerResponse clientResponse = exchange.request().response();
+            if (abandonIfClosed(exchange)) {
+                var _ = request.reset();
+                return;
+            }
+            Runnable cancel = () -> {
+                ticket.revoke();
+                var _ = request.reset();
+            };
+            // The router runs cancel if this leader is lost. The callback is also the request's key in the router.
+            router.addInFlight(cancel, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
+            // The leader sends 103 Early Hints when the request starts to long-poll.
+            request.earlyHintsHandler(_ -> HttpMemberRouting.markLongPoll(exchange));
+            clientResponse.closeHandler(closed -> {
+                // With HTTP/2, this handler also runs after each complete response, which is not a disconnect.
+                if (!clientResponse.ended() && router.removeInFlight(cancel)) {
+                    cancel.run();
+                    responseWriter.abandon(exchange);
+                }
+            });
+            Handler<Throwable> onFailure = failure -> onResponseLost(failure, cancel, retry);
+            sendBody(exchange, request).onFailure(onFailure).onSuccess(response -> {
+                // Without a handler, Vert.x logs the reset of a response that is not relayed as an error.
+                response.exceptionHandler(failure -> LOG.debug("a response of the leader has ended early", failure));
+                String returnedShard = response.getHeader(HeaderNames.MEMBER_RETURN);
+                if (returnedShard != null) {
+                    router.removeInFlight(cancel);
+                    onReturned(Integer.parseInt(returnedShard), retry);
+                    return;
+                }
+                relayResponse(exchange, response).onFailure(onFailure).onSuccess(_ -> {
+                    router.removeInFlight(cancel);
+                    if (!exchange.request().isEnded()) {
+                        // The leader has responded before the whole body was sent. Without a reset, it would wait for
+                        // the rest.
+                        var _ = request.reset();
+                    }
+                    responseWriter.onForwarded(exchange);
+                });
+            });
+        }
+
+        /** @param returnedShard {@link ShardGroupTopology#LEADER} if the receiver does not lead its group */
+        private void onReturned(int returnedShard, Runnable retry) {
+            if (returnedShard == shard || returnedShard == ShardGroupTopology.LEADER) {
+                // This node's topology is stale, and the retry refreshes it.
+                resend(retry);
+            } else if (timeoutRestarts++ < TIMEOUT_RESTARTS_MAX) {
+                shard = returnedShard;
+                route();
+            } else {
+                onLeaderTimeout();
+            }
+        }
+
+        /** Aborts a response that has started. Otherwise resends the request if that is safe, or fails it. */
+        private void onResponseLost(Throwable failure, Runnable cancel, Runnable retry) {
+            LOG.debug("the leader has not answered", failure);
+            boolean wasInFlight = router.removeInFlight(cancel);
+            // After a failed write to the client, the rest of the response would otherwise be read and dropped.
+            cancel.run();
+            HttpServerResponse clientResponse = exchange.request().response();
+            if (clientResponse.closed()) {
+                if (wasInFlight) {
+                    responseWriter.abandon(exchange);
+                }
+                return;
+            }
+            if (clientResponse.headWritten()) {
+                // The client must see that the response is incomplete.
+                exchange.connection.abort(exchange.request().version());
+                responseWriter.abandon(exchange);
+                return;
+            }
+            // Clears the headers of a leader response whose body did not arrive.
+            clientResponse.headers().clear();
+            exchange.setStatus(200);
+            if (exchange.dispatcher.routing.prepareRetry(exchange)) {
+                resend(retry);
+            } else {
+                sendError(exchange, failure instanceof SynapException error ? error.code() : ErrorCode.LEADER_LOST);
+            }
+        }
+
+        /** Only a long poll gets a fresh timeout for finding a leader, because it may have used it up at a leader. */
+        private void resend(Runnable retry) {
+            boolean hasPolled = exchange.dispatcher.routing.mayLongPoll(exchange)
+                    && totalElapsedMillis(exchange) - routedAtMillis >= RESTART_AFTER_MILLIS;
+            if (hasPolled && timeoutRestarts++ < TIMEOUT_RESTARTS_MAX) {
                 route();
             } else {
                 retry.run();
@@ -284,44 +355,12 @@ final class HttpLeaderForwarder {
         }
     }
 
-    /**
-     * Gets a ticket and a connection, and sends the request.
-     *
-     * @param retry looks for the leader again if nothing was sent yet
-     * @param resend repeats a request that was sent but whose response was lost
-     */
-    private void acquireTicketAndSend(
-            HttpServerExchange exchange,
-            Server leader,
-            RequestOptions options,
-            BiFunction<HttpServerExchange, HttpClientRequest, Future<HttpClientResponse>> bodySender,
-            Runnable retry,
-            Runnable resend) {
-        Runnable onUnreachable = () -> {
-            router.reportUnreachable(leader);
-            retry.run();
-        };
-        Consumer<Ticket> sendWithTicket = ticket -> {
-            EndToEndHeaders.putTicket(options, ticket);
-            if (exchange.isWebSocketUpgrade) {
-                connectTunnel(exchange, leader, ticket, options, retry);
-            } else {
-                LeaderRouter.openWithTimeout(
-                        openRequest(options),
-                        request -> sendAndRelay(
-                                exchange, request, leader, ticket, () -> bodySender.apply(exchange, request), resend),
-                        HttpClientRequest::reset,
-                        onUnreachable);
-            }
-        };
-        router.acquireTicket(leader, sendWithTicket, onUnreachable);
-    }
-
-    /** Sends the buffered request body, or streams it if the route takes a stream. */
+    /** Sends the buffered request body, or streams an unread one. */
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
-        if (exchange.route().body() == CommandRoute.Body.STREAM) {
+        if (exchange.hasUnreadBody()) {
             return streamBody(exchange, leaderRequest);
         }
+        resumeReading(exchange);
         leaderRequest.headers().remove(HeaderNames.CONTENT_LENGTH);
         return exchange.body().length == 0 ? leaderRequest.send() : leaderRequest.send(Buffer.buffer(exchange.body()));
     }
@@ -331,33 +370,6 @@ final class HttpLeaderForwarder {
         String waited = exchange.memberHeader(HeaderNames.WAITED_MILLIS);
         long localMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
         return waited == null ? localMillis : localMillis + Long.parseLong(waited);
-    }
-
-    private void connectTunnel(
-            HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, Runnable retry) {
-        router.connect(
-                leader,
-                leader.ports().http(),
-                tls,
-                socket -> startTunnel(exchange, leader, ticket, options, socket),
-                retry);
-    }
-
-    private static void markForwarded(HttpServerExchange exchange) {
-        exchange.connection.setForwarded(true);
-        if (exchange.dispatcher.routing.mayLongPoll(exchange)) {
-            // Treats a half-close as a disconnect, so that no message is delivered to a client that may be gone.
-            exchange.connection.markLongPoll();
-        }
-    }
-
-    /**
-     * Executes the request locally after all. This node is then responsible for ending it if the client's permissions
-     * change.
-     */
-    private static void runLocally(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
-        exchange.connection.setForwarded(false);
-        localHandler.accept(exchange);
     }
 
     private boolean abandonIfClosed(HttpServerExchange exchange) {
@@ -392,9 +404,22 @@ final class HttpLeaderForwarder {
         responseWriter.send(exchange);
     }
 
-    private RequestOptions leaderRequestOptions(HttpServerExchange exchange, Server leader) {
-        return EndToEndHeaders.toLeader(exchange, leader, tls.clientOptions(), responseWriter.recorder)
+    private RequestOptions requestOptions(HttpServerExchange exchange, Server leader, Ticket ticket) {
+        RequestOptions options = EndToEndHeaders.toLeader(
+                        exchange, leader, tls.clientOptions(), responseWriter.recorder)
                 .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(totalElapsedMillis(exchange)));
+        EndToEndHeaders.putTicket(options, ticket);
+        if (leader.group() != ShardGroupTopology.OWN) {
+            options.putHeader(HeaderNames.GROUP_HOPS, groupHops(exchange) + "+");
+            // The count of hops between members restarts in the next shard group.
+            options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
+        }
+        if (!exchange.hasUnreadBody() && !exchange.isWebSocketUpgrade && !exchange.dispatcher.routing.isRelay()) {
+            // The header is hop-by-hop, so that a receiver of version 1.2 drops it when it forwards the request.
+            options.putHeader(HeaderNames.MEMBER_RETURN, HeaderNames.TRUE)
+                    .putHeader(HeaderNames.CONNECTION, HeaderNames.MEMBER_RETURN);
+        }
+        return options;
     }
 
     /** Returns whether the request's body is forwarded. The body of a GET or HEAD request is dropped. */
@@ -410,99 +435,10 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
-    /**
-     * Sends the request and relays the response.
-     *
-     * @param resend sends the request to the next leader
-     */
-    private void sendAndRelay(
-            HttpServerExchange exchange,
-            HttpClientRequest request,
-            Server leader,
-            Ticket ticket,
-            Supplier<Future<HttpClientResponse>> sending,
-            Runnable resend) {
-        HttpServerRequest clientRequest = exchange.request();
-        HttpServerResponse clientResponse = clientRequest.response();
-
-        if (clientResponse.closed()) {
-            var _ = request.reset();
-            responseWriter.abandon(exchange);
-            return;
-        }
-        Runnable cancel = () -> {
-            ticket.revoke();
-            router.lostWrites().onRevoked(leader, ticket, exchange.writtenShards);
-            var _ = request.reset();
-        };
-        // The router runs cancel if this leader is lost. The callback is also the request's key in the router.
-        router.addInFlight(cancel, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
-        // The leader sends 103 Early Hints when the request starts to long-poll.
-        request.earlyHintsHandler(_ -> HttpMemberRouting.markLongPoll(exchange));
-        clientResponse.closeHandler(closed -> {
-            // With HTTP/2, this handler also runs after each complete response, which is not a disconnect.
-            if (!clientResponse.ended() && router.removeInFlight(cancel)) {
-                cancel.run();
-                responseWriter.abandon(exchange);
-            }
-        });
-        sending.get()
-                .compose(response -> {
-                    if (response.headers().contains(HeaderNames.REQUEST_LOST)) {
-                        router.lostWrites().onLostOnLeaderPath(exchange.writtenShards);
-                    }
-                    return relayResponse(exchange, response);
-                })
-                .onComplete(
-                        done -> {
-                            router.removeInFlight(cancel);
-                            if (!clientRequest.isEnded()) {
-                                // The leader has responded before the whole body was sent. Without a reset, it would
-                                // wait for the rest.
-                                var _ = request.reset();
-                            }
-                            responseWriter.onForwarded(exchange);
-                        },
-                        failure -> {
-                            boolean wasInFlight = router.removeInFlight(cancel);
-                            LOG.debug("the leader has not answered", failure);
-                            // Cancels the leader request. After a failed write to the client, the rest of the response
-                            // would otherwise be read and dropped.
-                            cancel.run();
-                            if (!clientResponse.closed()) {
-                                onResponseLost(exchange, failure, resend);
-                            } else if (wasInFlight) {
-                                responseWriter.abandon(exchange);
-                            }
-                        });
-    }
-
-    /** Aborts a response that has started. Otherwise resends the request if that is safe, or fails it. */
-    private void onResponseLost(HttpServerExchange exchange, Throwable failure, Runnable resend) {
-        if (exchange.request().response().headWritten()) {
-            // The client must see that the response is incomplete.
-            exchange.connection.abort(exchange.request().version());
-            responseWriter.abandon(exchange);
-            return;
-        }
-        // Clears the headers of a leader response whose body did not arrive.
-        exchange.request().response().headers().clear();
-        exchange.setStatus(200);
-        if (exchange.dispatcher.routing.prepareRetry(exchange)) {
-            resend.run();
-        } else {
-            sendError(exchange, failure instanceof SynapException error ? error.code() : ErrorCode.LEADER_LOST);
-        }
-    }
-
     /** Streams the request body to the leader as it arrives. */
     private static Future<HttpClientResponse> streamBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
         HttpServerRequest clientRequest = exchange.request();
         HttpConnectionCloser.sendContinue(exchange);
-        if (!shouldForwardBody(clientRequest)) {
-            resumeReading(exchange);
-            return leaderRequest.send();
-        }
         leaderRequest.setChunked(!leaderRequest.headers().contains(HeaderNames.CONTENT_LENGTH));
         // No final chunk after a failure, because the leader would mistake a truncated body for a complete one.
         var _ = clientRequest.pipe().endOnFailure(false).to(leaderRequest);
@@ -520,8 +456,6 @@ final class HttpLeaderForwarder {
      * login. The future completes when the response is written to the client.
      */
     private static Future<Void> relayResponse(HttpServerExchange exchange, HttpClientResponse leaderResponse) {
-        // Without a handler, Vert.x logs the reset of a response that is not relayed as an error.
-        leaderResponse.exceptionHandler(failure -> LOG.debug("a response of the leader has ended early", failure));
         HttpServerResponse clientResponse = exchange.request().response();
         if (clientResponse.closed()) {
             return Future.failedFuture("the client has disconnected");

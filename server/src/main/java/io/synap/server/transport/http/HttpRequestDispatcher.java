@@ -10,6 +10,7 @@ import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -161,15 +162,13 @@ final class HttpRequestDispatcher {
             } else if (requiresLeader(exchange)) {
                 if (routing.servesLocally(exchange)) {
                     executeAfterReadFence(exchange);
-                } else if (authFailure == null
-                        && routing.readsBodyFirst(exchange)
-                        && !exchange.connection.isFromMember()) {
+                } else if (authFailure != null) {
+                    forwardToAuthenticate(exchange);
+                } else if (routing.readsBodyFirst(exchange)) {
                     // The request is forwarded once the body has arrived.
                     readBodyAndRunHandler(exchange);
                 } else {
-                    forwarder.forwardToLeader(
-                            exchange,
-                            authFailure == null ? this::readBodyAndRunHandler : this::reauthenticateAndExecute);
+                    forwarder.forward(exchange, routing.shardOf(exchange), this::readBodyAndRunHandler);
                 }
             } else if (authFailure != null) {
                 sendError(exchange, authFailure);
@@ -207,10 +206,15 @@ final class HttpRequestDispatcher {
                                 authenticator.identify(
                                         exchange,
                                         () -> readBodyAndRunHandler(exchange),
-                                        _ -> forwarder.forwardToLeader(exchange, this::reauthenticateAndExecute));
+                                        _ -> forwardToAuthenticate(exchange));
                             }
                         },
                         executor);
+    }
+
+    /** Leaves credentials that this follower has refused to its leader, whose accounts can be more recent. */
+    private void forwardToAuthenticate(HttpServerExchange exchange) {
+        forwarder.forward(exchange, ShardGroupTopology.LEADER, this::reauthenticateAndExecute);
     }
 
     /** Authenticates again after this node has become the leader, and therefore has all accounts. */
@@ -231,7 +235,7 @@ final class HttpRequestDispatcher {
     /** Executes a request on this node. */
     private void readBodyAndRunHandler(HttpServerExchange exchange) {
         try {
-            if (exchange.route().body() == CommandRoute.Body.NONE && !isDeleteWithBody(exchange)) {
+            if (!exchange.hasUnreadBody()) {
                 runHandler(exchange);
             } else if (exchange.route().body() == CommandRoute.Body.STREAM) {
                 exchange.body.setStream(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
@@ -242,15 +246,6 @@ final class HttpRequestDispatcher {
         } catch (RuntimeException error) {
             sendError(exchange, error);
         }
-    }
-
-    /** Such a body is read even if the route takes none, because it can hold a condition that must not be dropped. */
-    private static boolean isDeleteWithBody(HttpServerExchange exchange) {
-        if (!exchange.request().method().equals(HttpMethod.DELETE)) {
-            return false;
-        }
-        String length = exchange.header(HeaderNames.CONTENT_LENGTH);
-        return length == null ? exchange.header(HeaderNames.TRANSFER_ENCODING) != null : !length.equals("0");
     }
 
     /** Refuses a request whose request line or headers are too long or invalid. */
@@ -532,11 +527,17 @@ final class HttpRequestDispatcher {
     }
 
     /**
-     * Forwards a request to the Raft group that serves the shard. Returns false if the request has reached the hop
-     * limit, or if a part of its response was sent.
+     * Forwards a request that its handler has not executed. Returns false if that is not possible.
+     *
+     * @param shard the shard that the handler needs, or {@link ShardGroupTopology#LEADER} if it names none
      */
-    boolean forwardToShardOwner(HttpServerExchange exchange, int shard) {
-        return forwarder.forward(exchange, shard, this::runHandler);
+    boolean forward(HttpServerExchange exchange, int shard) {
+        if (!HttpLeaderForwarder.mayForward(exchange)) {
+            return false;
+        }
+        int target = shard == ShardGroupTopology.LEADER ? routing.shardOf(exchange) : shard;
+        forwarder.forward(exchange, target, this::readBodyAndRunHandler);
+        return true;
     }
 
     /**

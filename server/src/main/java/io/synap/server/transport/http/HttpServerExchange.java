@@ -3,6 +3,7 @@ package io.synap.server.transport.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
@@ -91,9 +92,6 @@ public final class HttpServerExchange extends PendingReply {
     // The encoder of the response body: the loop's shared one, or a private one after {@link #detachOutput}.
     private JsonResultEncoder out;
     private int status = 200;
-
-    /** The shards that a request may write, while a follower with direct routes forwards it; bit i is shard i. */
-    long writtenShards;
 
     private CharSequence contentType = HeaderNames.JSON;
 
@@ -211,6 +209,20 @@ public final class HttpServerExchange extends PendingReply {
 
     public byte[] body() {
         return body.content();
+    }
+
+    /** Whether the handler needs a body that is not in memory: one that it streams, or one that is yet to be read. */
+    boolean hasUnreadBody() {
+        return !body.isBuffered() && (route().body() != CommandRoute.Body.NONE || isDeleteWithBody());
+    }
+
+    /** Such a body is read even if the route takes none, because it can hold a condition that must not be dropped. */
+    private boolean isDeleteWithBody() {
+        if (!request.method().equals(HttpMethod.DELETE)) {
+            return false;
+        }
+        String length = header(HeaderNames.CONTENT_LENGTH);
+        return length == null ? header(HeaderNames.TRANSFER_ENCODING) != null : !length.equals("0");
     }
 
     /** Whether the content type of the body is JSON. */
@@ -529,10 +541,10 @@ public final class HttpServerExchange extends PendingReply {
         return dispatcher.routing.route(this, command);
     }
 
-    /** Forwards the request to the Raft group that serves the shard. Returns false if it cannot be forwarded. */
+    /** Forwards the request to the leader that serves the shard. Returns false if it cannot be forwarded. */
     @Override
     protected boolean forward(int shard) {
-        return dispatcher.forwardToShardOwner(this, shard);
+        return dispatcher.forward(this, shard);
     }
 
     @Override

@@ -38,6 +38,11 @@ final class RequestBody {
         reader = bodyReader;
     }
 
+    /** Whether the body is in memory. Once buffering has started, the request continues only after its end. */
+    boolean isBuffered() {
+        return reader != null;
+    }
+
     void setContent(byte[] bytes) {
         content = bytes;
         size = bytes.length;

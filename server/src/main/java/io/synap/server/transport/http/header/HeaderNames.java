@@ -58,7 +58,10 @@ public final class HeaderNames {
     /** A request's hop count between shard groups, as one "+" per hop. */
     public static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
 
-    /** Tells a member that the leader has forwarded its request and lost the response. An envelope's status does not show that. */
+    /** In a request, asks the receiver to return it instead of forwarding it. In the response, names its shard. */
+    public static final CharSequence MEMBER_RETURN = HttpHeaders.createOptimized("x-synap-member-return");
+
+    /** Tells a member of version 1.2 that the leader has forwarded its request and lost the response. */
     public static final CharSequence REQUEST_LOST = HttpHeaders.createOptimized("x-synap-member-lost");
 
     /** A request's long-poll time in the shard groups that have forwarded it. */
