@@ -1,11 +1,14 @@
 package io.synap.server.transport.http;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.admin.ServerCommandDescriptors;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.command.LeaderForwardingPolicy.Attempt;
 import io.synap.server.core.command.LeaderForwardingPolicy.Role;
@@ -15,12 +18,11 @@ import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.DirectRouteResolver;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -55,82 +57,66 @@ record HttpMemberRouting(DataNode node) {
             return false;
         }
         // A read of another group's shard needs no fence from this group's leader.
-        DirectRoute directRoute = exchange.hasReadFence() ? null : directRoute(exchange);
-        return directRoute == null || !directRoute.leadsToOwner();
+        return exchange.hasReadFence()
+                || LeaderForwardingPolicy.destination(node, shardOf(exchange)) == ShardGroupTopology.OWN;
+    }
+
+    /** Whether this node is a follower that sends every request to its own leader. */
+    boolean isRelay() {
+        return node.isNonLeaderMember() && LeaderForwardingPolicy.isRelay(node);
+    }
+
+    /** Returns the {@link LeaderForwardingPolicy#routingShard} of a request, from its path and its buffered body. */
+    int shardOf(HttpServerExchange exchange) {
+        if (isRelay() || exchange.connection.isFromMember() || exchange.isWebSocketUpgrade) {
+            return ShardGroupTopology.LEADER;
+        }
+        try {
+            if (!isEnvelope(exchange)) {
+                CommandSpec command = exchange.route().select(exchange).spec();
+                return LeaderForwardingPolicy.routingShard(
+                        node, command, namesOf(exchange, command), exchange.identity());
+            }
+            JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
+            CommandRegistry.Entry command = commandOf(exchange, envelope);
+            return command == null
+                    ? ShardGroupTopology.LEADER
+                    : LeaderForwardingPolicy.routingShard(
+                            node, command.spec(), CommandEnvelope.payload(envelope), exchange.identity());
+        } catch (SynapException _) {
+            // The leader reports why the request is malformed.
+            return ShardGroupTopology.LEADER;
+        }
+    }
+
+    /** Returns the path variables of a REST request as a payload. The body is parsed only if it has further names. */
+    private static JsonObjectReader namesOf(HttpServerExchange exchange, CommandSpec command) {
+        ObjectNode payload = JsonNodeFactory.instance.objectNode();
+        List<String> variables = exchange.pathVariableNames();
+        NativeByteString name = new NativeByteString();
+        for (int index = 0; index < variables.size(); index++) {
+            exchange.decodePathVariable(index, name);
+            payload.put(variables.get(index), name.toArray());
+        }
+        boolean hasNamesInBody = exchange.route().body() == CommandRoute.Body.JSON
+                && exchange.body().length > 0
+                && CommandShards.dependsOnPayload(command)
+                && !CommandShards.of(command, JsonObjectReader.of(payload)).isExact();
+        if (hasNamesInBody) {
+            exchange.json().forEachEntry(payload::putIfAbsent);
+        }
+        return JsonObjectReader.of(payload);
     }
 
     /**
-     * Returns the direct route of a client's request; null if it has none. The name of its key, queue or room is the
-     * first path variable, or else in a body that has been read.
+     * Returns whether a follower reads a client's body before it forwards the request, so that it can send it again.
+     * Any request can be returned, unless this node is a relay. A command envelope can also be repeated after a failover.
      */
-    @Nullable
-    DirectRoute directRoute(HttpServerExchange exchange) {
-        DirectRouteResolver resolver = exchange.dispatcher.commands().directRoutes();
-        if (!resolver.isEnabled() || exchange.connection.isFromMember() || exchange.isWebSocketUpgrade) {
-            return null;
-        }
-        CommandSpec command = exchange.route().select(exchange).spec();
-        try {
-            if (isEnvelope(exchange) && exchange.body().length > 0) {
-                JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
-                CommandRegistry.Entry named = commandOf(exchange, envelope);
-                return named == null
-                        ? null
-                        : resolver.resolve(named.spec(), CommandEnvelope.payload(envelope), exchange.identity());
-            }
-            if (hasNameInBody(exchange) && exchange.body().length > 0) {
-                return resolver.resolve(command, JsonObjectReader.of(exchange.json()), exchange.identity());
-            }
-            return exchange.pathVariableCount() == 0 || LeaderForwardingPolicy.shardArgument(command) == null
-                    ? null
-                    : resolver.resolveName(command, name -> exchange.decodePathVariable(0, name), exchange.identity());
-        } catch (SynapException _) {
-            // The leader reports why the request is malformed.
-            return null;
-        }
-    }
-
-    /** Returns the shards that a request may write, as a bit mask; 0 unless this follower has direct routes. */
-    long writtenShards(HttpServerExchange exchange, @Nullable DirectRoute route) {
-        if (route != null) {
-            return route.writtenShards();
-        }
-        if (!exchange.dispatcher.commands().directRoutes().isEnabled() || exchange.isWebSocketUpgrade) {
-            return 0;
-        }
-        CommandSpec command = exchange.route().select(exchange).spec();
-        JsonObjectReader payload = JsonObjectReader.of(null);
-        try {
-            if (isEnvelope(exchange) && exchange.body().length > 0) {
-                JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
-                CommandRegistry.Entry named = commandOf(exchange, envelope);
-                command = named == null ? command : named.spec();
-                payload = CommandEnvelope.payload(envelope);
-            } else if (hasNameInBody(exchange) && exchange.body().length > 0) {
-                payload = JsonObjectReader.of(exchange.json());
-            }
-            return RequestShards.writes(command)
-                    ? RequestShards.of(command, payload, node.groups()).mask()
-                    : 0;
-        } catch (SynapException _) {
-            // No leader executes a malformed request.
-            return 0;
-        }
-    }
-
-    /** Whether the body has the name for a direct route, or the names of a write. */
-    private static boolean hasNameInBody(HttpServerExchange exchange) {
-        CommandSpec command = exchange.route().spec();
-        return exchange.pathVariableCount() == 0
-                && exchange.route().body() == CommandRoute.Body.JSON
-                && (LeaderForwardingPolicy.shardArgument(command) != null
-                        || (RequestShards.writes(command) && RequestShards.mayReadNames(command)));
-    }
-
-    /** Returns whether the body is read before forwarding: to resend it, or to find the request's shards. */
     boolean readsBodyFirst(HttpServerExchange exchange) {
-        return buffersBody(exchange)
-                || (exchange.dispatcher.commands().directRoutes().isEnabled() && hasNameInBody(exchange));
+        return exchange.hasUnreadBody()
+                && exchange.route().body() != CommandRoute.Body.STREAM
+                && !exchange.connection.isFromMember()
+                && (!isRelay() || (isEnvelope(exchange) && LeaderForwardingPolicy.servesOwnClients(node)));
     }
 
     /** Returns whether a follower serves a route with this command and these response types after a read fence. */
@@ -140,14 +126,6 @@ record HttpMemberRouting(DataNode node) {
         Scope scope = isWebSocketUpgrade || subscribes ? Scope.SUBSCRIPTION : Scope.LEADER;
         return LeaderForwardingPolicy.route(Role.asFollower(node), command, scope, Session.DEFAULT)
                 == RequestRoute.FENCED;
-    }
-
-    /**
-     * Returns whether the body is buffered before forwarding, so that it can be resent. This applies only to command
-     * envelopes, because only they can carry an idempotency sequence number.
-     */
-    private boolean buffersBody(HttpServerExchange exchange) {
-        return LeaderForwardingPolicy.servesOwnClients(node) && isEnvelope(exchange);
     }
 
     private static boolean isEnvelope(HttpServerExchange exchange) {
@@ -162,7 +140,8 @@ record HttpMemberRouting(DataNode node) {
         if (!HttpLeaderForwarder.shouldForwardBody(exchange.request())) {
             return mayRetry(exchange.route().spec(), /* isNumbered= */ false);
         }
-        if (!buffersBody(exchange) || exchange.body().length == 0) {
+        // Only a command envelope can carry an idempotency sequence number.
+        if (!isEnvelope(exchange) || exchange.body().length == 0 || !LeaderForwardingPolicy.servesOwnClients(node)) {
             return false;
         }
         try {
