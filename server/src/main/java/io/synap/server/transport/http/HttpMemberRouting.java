@@ -32,13 +32,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link LeaderForwardingPolicy} to HTTP requests. Thread-safe.
+ * Applies {@link LeaderForwardingPolicy} to HTTP requests. Confined to one event loop.
  *
  * <p>A follower serves reads and subscriptions after a read fence: as with Raft's ReadIndex, it waits until it has
  * applied every write acknowledged before the request. A command envelope is the JSON body of {@code POST
  * /api/v1/command}, which holds a command's name and payload.
  */
-record HttpMemberRouting(DataNode node) {
+final class HttpMemberRouting {
+    private final DataNode node;
+    private final NativeByteString pathVariable = new NativeByteString();
+
+    HttpMemberRouting(DataNode node) {
+        this.node = node;
+    }
+
     /**
      * Returns whether this follower serves the request itself. Only WebSocket upgrades, event streams and follower
      * reads of directly connected clients qualify.
@@ -90,13 +97,12 @@ record HttpMemberRouting(DataNode node) {
     }
 
     /** Returns the path variables of a REST request as a payload. The body is parsed only if it has further names. */
-    private static JsonObjectReader namesOf(HttpServerExchange exchange, CommandSpec command) {
+    private JsonObjectReader namesOf(HttpServerExchange exchange, CommandSpec command) {
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
         List<String> variables = exchange.pathVariableNames();
-        NativeByteString name = new NativeByteString();
         for (int index = 0; index < variables.size(); index++) {
-            exchange.decodePathVariable(index, name);
-            payload.put(variables.get(index), name.toArray());
+            exchange.decodePathVariable(index, pathVariable);
+            payload.put(variables.get(index), pathVariable.toArray());
         }
         boolean hasNamesInBody = exchange.route().body() == CommandRoute.Body.JSON
                 && exchange.body().length > 0
