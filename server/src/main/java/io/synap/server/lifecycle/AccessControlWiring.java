@@ -43,7 +43,9 @@ final class AccessControlWiring implements AutoCloseable {
         rules.add(new NodeRoleCheck(node));
         rules.addAll(extraRules);
         if (config.rateLimit().enabled()) {
-            rules.add(new RateLimitCheck(limiters(node, settings(config.rateLimit()))));
+            RateLimiterRegistry limiters = limiters(node, settings(config.rateLimit()));
+            node.groups().setRelayRequired(!limiters.isClusterWide());
+            rules.add(new RateLimitCheck(limiters));
         }
         // This rule refuses clients until the node's shard group has been added to the cluster.
         AccessControl.Rule pendingGroup = grid.createPendingGroupRule(node);

@@ -1,14 +1,13 @@
 package io.synap.server.cluster.forwarding;
 
 import io.synap.replication.scheduler.Deadline;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
-import io.synap.server.core.topology.LostWriteFence;
 import io.synap.server.core.topology.MemberSessionClient;
 import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.topology.SessionHeartbeat;
@@ -245,88 +244,37 @@ public final class LeaderRouter {
     }
 
     /**
-     * Polls for the leader of the group that serves a shard, until the request's deadline.
+     * Polls for the leader of a request's {@link LeaderForwardingPolicy#destination}, until the request's deadline.
      *
-     * @param request executed locally if this node's own group serves the shard
+     * @param shard the routing shard, or {@link ShardGroupTopology#LEADER}
      */
     public void routeToLeader(int shard, Request request) {
-        // This pseudo-shard addresses the leader of this node's own group.
-        if (shard == ShardGroupTopology.LEADER) {
-            routeToLeader(request);
-        } else {
-            pollShardLeader(shard, request, newLeaderDeadline());
-        }
-    }
-
-    private void pollShardLeader(int shard, Request request, Deadline deadline) {
-        int group = node.groups().servingGroup(shard);
-        Server leader = node.groups().leader(group);
-        Runnable retry = () -> {
-            // Report that the cached leader of this group may be outdated.
-            node.groups().reportPossiblyStale(group);
-            vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> pollShardLeader(shard, request, deadline));
-        };
-        routeOrRetry(request, group == node.groups().ownGroup(), leader, retry, deadline);
+        pollLeader(shard, request, node.scheduler().deadline(LEADER_TIMEOUT));
     }
 
     /** Polls for the leader of this node's group, until the request's deadline. */
     public void routeToLeader(Request request) {
-        pollOwnLeader(request, newLeaderDeadline());
+        routeToLeader(ShardGroupTopology.LEADER, request);
     }
 
-    /**
-     * Polls for one of the two leaders of a follower's direct route, until the request's deadline.
-     *
-     * @param request executed locally if this node has become the leader
-     */
-    public void routeToLeader(DirectRoute route, Request request) {
-        pollEitherLeader(route, request, newLeaderDeadline());
-    }
-
-    private void pollEitherLeader(DirectRoute route, Request request, Deadline deadline) {
-        Server ownLeader = Objects.requireNonNull(node.leaderTracker()).otherLeader();
-        int group = route.nextGroup(ownLeader != null, DirectRoute.Earlier.NONE);
-        Server leader =
-                group == ShardGroupTopology.OWN ? ownLeader : node.groups().leader(group);
-        Runnable retry = () -> {
-            route.onNotExecuted(group);
-            scheduleRetry(() -> pollEitherLeader(route, request, deadline));
-        };
-        routeOrRetry(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
-    }
-
-    public LostWriteFence lostWrites() {
-        return Objects.requireNonNull(node.leaderTracker()).lostWrites();
-    }
-
-    /** Whether a write to these shards must wait before it goes to this group's leader; see {@link LostWriteFence}. */
-    public boolean blocksLeaderPath(long writtenShards) {
-        return lostWrites().blocksLeaderPath(writtenShards, node.groups());
-    }
-
-    /** Keeps the next direct requests away from a leader that has issued no ticket, or has accepted no connection. */
-    public void reportUnreachable(Server leader) {
-        Objects.requireNonNull(node.leaderTracker()).unreachableOwners().add(leader);
-    }
-
-    private Deadline newLeaderDeadline() {
-        return node.scheduler().deadline(LEADER_TIMEOUT);
-    }
-
-    private void pollOwnLeader(Request request, Deadline deadline) {
+    private void pollLeader(int shard, Request request, Deadline deadline) {
+        int group = LeaderForwardingPolicy.destination(node, shard);
+        boolean isLocal = group == ShardGroupTopology.OWN && node.role() == ReplicationRole.PRIMARY;
         LeaderTracker leaderTracker = node.leaderTracker();
-        Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
-        Runnable retry = () -> scheduleRetry(() -> pollOwnLeader(request, deadline));
-        routeOrRetry(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
-    }
-
-    private static void routeOrRetry(
-            Request request, boolean isLocal, @Nullable Server leader, Runnable retry, Deadline deadline) {
-        if (isLocal) {
+        Server leader = group == ShardGroupTopology.OWN && leaderTracker != null
+                ? leaderTracker.otherLeader()
+                : node.groups().leader(group);
+        Runnable retry = () -> {
+            if (shard != ShardGroupTopology.LEADER) {
+                node.groups().reportPossiblyStale(node.groups().servingGroup(shard));
+            }
+            scheduleRetry(() -> pollLeader(shard, request, deadline));
+        };
+        if (isLocal && (shard == ShardGroupTopology.LEADER || node.groups().servingGroup(shard) != 0)) {
             request.executeLocally();
         } else if (deadline.isExpired()) {
             request.onLeaderTimeout();
-        } else if (leader == null) {
+        } else if (isLocal || leader == null) {
             retry.run();
         } else {
             request.forward(leader, retry);

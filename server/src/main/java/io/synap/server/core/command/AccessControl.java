@@ -48,11 +48,6 @@ public final class AccessControl {
         default boolean isOpen() {
             return false;
         }
-
-        /** Whether a leader applies this rule to the requests that it forwards, so that followers must not bypass it. */
-        default boolean countsForwardedRequests() {
-            return false;
-        }
     }
 
     /** The sender of a command. */
@@ -164,11 +159,6 @@ public final class AccessControl {
             }
         }
         return true;
-    }
-
-    /** Whether any rule {@linkplain Rule#countsForwardedRequests counts forwarded requests}. */
-    public boolean countsForwardedRequests() {
-        return rules.stream().anyMatch(Rule::countsForwardedRequests);
     }
 
     /** Whether the client has permission to execute the command on at least one resource name. */

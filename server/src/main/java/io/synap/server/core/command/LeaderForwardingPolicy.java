@@ -1,26 +1,37 @@
 package io.synap.server.core.command;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BinaryNode;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec.ResourceArgument;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.value.JsonObjectReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The routing decision and the retry rule of a cluster member, for HTTP, RESP and WebSockets. Stateless.
  *
- * <p>{@link #route} decides where a request runs, and {@link #mayRetry} whether it is sent again after the
- * loss of the leader. Both are pure functions. The transports differ in their arguments, and add only what
- * depends on a connection, such as the order of pipelined requests. {@code RoutingTableTest} lists the results
- * for every command.
+ * <p>The node that holds a client's connection decides where its requests run. {@link #route} decides whether a request
+ * runs here. If not, {@link #routingShard} and {@link #destination} choose the one leader that gets it. That leader
+ * executes the request, or returns it with a shard that replaces the routing shard. So a stale topology costs only time.
+ * {@link #mayRetry} decides whether a request is sent again after the loss of the leader.
+ *
+ * <p>The transports differ in their arguments, and add only what depends on a connection, such as the order of pipelined
+ * requests. {@code RoutingTableTest} lists the results for every command.
  */
 public final class LeaderForwardingPolicy {
     /**
@@ -148,35 +159,78 @@ public final class LeaderForwardingPolicy {
     }
 
     /**
-     * Returns the argument that names the only key, queue or room of a command, so that a follower can send the command
-     * directly to the shard group that serves that name. Returns null if the command can use other shards, opens or
-     * ends a subscription, or needs state that only this group's leader has.
+     * Whether this node, as a follower, is a <em>relay</em>: it sends all requests to its own leader, which then decides
+     * for it. A spare knows no other groups, and a leader below the feature level cannot return a member's request.
      */
-    public static @Nullable String shardArgument(CommandSpec command) {
-        if (command.has(CommandTrait.ON_LEADER)
+    public static boolean isRelay(DataNode node) {
+        return node.groups().otherGroups().isEmpty()
+                || node.groups().isRelayRequired()
+                || !node.featureLevel().allows(FeatureLevel.RETURNED_REQUESTS)
+                || !servesOwnClients(node);
+    }
+
+    /**
+     * Returns the shard by which a follower routes a request, or {@link ShardGroupTopology#LEADER} if its own leader has
+     * to run the handler first. That leader also splits or refuses a request that spans groups, and explains why a group
+     * has no known leader.
+     */
+    public static int routingShard(
+            DataNode node, CommandSpec command, JsonObjectReader payload, ClientIdentity client) {
+        if (isRelay(node) || needsOwnLeader(command)) {
+            return ShardGroupTopology.LEADER;
+        }
+        ShardGroupTopology topology = node.groups();
+        CommandShards shards = CommandShards.of(command, payload);
+        if (shards.mask() == 0 || !topology.isInOneGroup(shards.mask())) {
+            return ShardGroupTopology.LEADER;
+        }
+        int shard = Long.numberOfTrailingZeros(shards.mask());
+        int owner = topology.owner(shard);
+        boolean isOwnerKnown = owner == topology.ownGroup() || topology.leader(owner) != null;
+        boolean isGranted =
+                client.permissions().isUnlimited() || (shards.isExact() && grantsAllNames(command, payload, client));
+        return isOwnerKnown && isGranted ? shard : ShardGroupTopology.LEADER;
+    }
+
+    private static boolean needsOwnLeader(CommandSpec command) {
+        return !command.needsData()
+                || command.has(CommandTrait.ON_LEADER)
                 || command.has(CommandTrait.ON_MEMBER)
-                || command.has(CommandTrait.LEADER_SUBSCRIPTION)
-                || command.family() == CommandFamily.PRESENCE) {
-            return null;
+                || command.family() == CommandFamily.PRESENCE;
+    }
+
+    /** Without these grants the own leader decides, because its accounts can be more recent than those of the owner. */
+    private static boolean grantsAllNames(CommandSpec command, JsonObjectReader payload, ClientIdentity client) {
+        List<ResourceArgument> arguments = CommandShards.nameArguments(command);
+        return !arguments.isEmpty()
+                && !command.has(CommandTrait.AUTHORIZES_STEPS)
+                && AccessControl.isPermitted(command, client)
+                && arguments.stream()
+                        .map(argument -> payload.find(argument.argument()))
+                        .allMatch(field -> field != null
+                                && CommandShards.namesIn(field).stream()
+                                        .allMatch(name -> grantsName(command, name, client)));
+    }
+
+    private static boolean grantsName(CommandSpec command, JsonNode name, ClientIdentity client) {
+        byte[] bytes = name instanceof BinaryNode binary
+                ? binary.binaryValue()
+                : name.asText().getBytes(StandardCharsets.UTF_8);
+        return command.requiredPermissions().stream()
+                .allMatch(permission -> client.permissions().allows(command.domain(), permission, bytes));
+    }
+
+    /**
+     * Returns the group whose leader gets the next attempt of a request; {@link ShardGroupTopology#OWN} for this node's.
+     *
+     * @param shard the routing shard, or the shard that a handler has found not to be served
+     */
+    public static int destination(DataNode node, int shard) {
+        if (shard == ShardGroupTopology.LEADER || (node.isNonLeaderMember() && isRelay(node))) {
+            return ShardGroupTopology.OWN;
         }
-        String found = null;
-        for (CommandSpec.ResourceArgument argument : command.resourceArguments()) {
-            switch (argument.resource()) {
-                case KEY, QUEUE, ROOM -> {
-                    if (found != null || !argument.field().type().kind().equals(JsonType.STRING.kind())) {
-                        return null;
-                    }
-                    found = argument.argument();
-                }
-                case GROUP -> {
-                    // A consumer group is stored with its room.
-                }
-                case TOPIC, CHANNEL, PROJECT -> {
-                    return null;
-                }
-            }
-        }
-        return found;
+        int owner = node.groups().owner(shard);
+        return owner == node.groups().ownGroup() ? ShardGroupTopology.OWN : owner;
     }
 
     /**

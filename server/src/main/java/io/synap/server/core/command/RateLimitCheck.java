@@ -47,11 +47,6 @@ public final class RateLimitCheck implements AccessControl.Rule {
         return new SynapException(ErrorCode.TOO_MANY_REQUESTS);
     }
 
-    @Override
-    public boolean countsForwardedRequests() {
-        return !limiters.isClusterWide();
-    }
-
     /** Returns the /64 prefix of an IPv6 address, or any other host unchanged. */
     static String network(String host) {
         int end = -1;

@@ -59,7 +59,6 @@ public final class CommandExecutor {
     private final WritePauseGate pauseGate;
     private final CommandRegistry registry;
     private final RequestTracer tracer;
-    private final DirectRouteResolver directRoutes;
     private final Map<CommandSpec, FieldSchema> shortCommandSchemas = new HashMap<>();
     private BiPredicate<CommandSpec, CommandCall> transactionInterceptor = (_, _) -> false;
     private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
@@ -87,7 +86,6 @@ public final class CommandExecutor {
         pauseGate = new WritePauseGate(node.clients(), access, timers);
         registry = new CommandRegistry(metrics);
         tracer = metrics.tracer();
-        directRoutes = new DirectRouteResolver(node, accessControl);
     }
 
     /** Starts the span of a request that has arrived, if it is traced. */
@@ -290,10 +288,6 @@ public final class CommandExecutor {
 
     public AccessControl accessControl() {
         return accessControl;
-    }
-
-    public DirectRouteResolver directRoutes() {
-        return directRoutes;
     }
 
     public EventExecutor timers() {

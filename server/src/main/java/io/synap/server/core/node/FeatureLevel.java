@@ -35,6 +35,9 @@ public final class FeatureLevel {
     /** An erasure has RPCs, and an operation that overwrites the values in idempotency sessions. */
     public static final int ERASURE = 10;
 
+    /** A leader returns a member's request for another shard group, so that the member can send it there itself. */
+    public static final int RETURNED_REQUESTS = 10;
+
     /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", MESSAGE_KEYS);
 

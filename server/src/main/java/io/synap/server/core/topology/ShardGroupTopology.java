@@ -96,6 +96,7 @@ public final class ShardGroupTopology {
     private volatile int ownGroup = FIRST;
     private volatile List<Integer> otherGroupNumbers = List.of();
     private volatile boolean isLeaderFenced;
+    private volatile boolean isRelayRequired;
     private volatile int unlistedGroup;
 
     private volatile ScatterGather scatterGather = ScatterGather.NONE;
@@ -123,6 +124,15 @@ public final class ShardGroupTopology {
     /** The number of this node's group. */
     public int ownGroup() {
         return ownGroup;
+    }
+
+    /** Whether this group's leader must see the requests for other groups too, because only it counts them in rate limits. */
+    public boolean isRelayRequired() {
+        return isRelayRequired;
+    }
+
+    public void setRelayRequired(boolean required) {
+        isRelayRequired = required;
     }
 
     public GroupClockLags clockLags() {

@@ -59,8 +59,14 @@ public final class ShardGroupConnector {
         LEGACY,
         /** A node of another shard group whose link survives a failover. */
         GROUP,
-        /** A node of the same group, whose requests the leader forwards to other groups. */
-        MEMBER;
+        /** A relay of the same group, whose requests the leader forwards to other groups. */
+        MEMBER,
+        /** Any other node of the same group. The leader returns its requests for other groups. */
+        ROUTER;
+
+        public boolean isFromOwnGroup() {
+            return this == MEMBER || this == ROUTER;
+        }
 
         public boolean survivesFailover() {
             return this != LEGACY;
@@ -129,7 +135,7 @@ public final class ShardGroupConnector {
         // The header value "true" marks a link without a hook session.
         CharSequence encodedHookSession = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
         boolean sendsHooksAsMessage = encodedHookSession.length() > HOOK_HEADER_CHARS_MAX
-                && mode == Mode.MEMBER
+                && mode.isFromOwnGroup()
                 && target.equals(Target.COMMANDS);
         options.putHeader(
                 HeaderNames.INTERNAL_LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : encodedHookSession);

@@ -1,18 +1,16 @@
 package io.synap.server.transport.websocket;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.command.LeaderForwardingPolicy.Attempt;
 import io.synap.server.core.command.LeaderForwardingPolicy.Transport;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -31,11 +29,14 @@ final class ForwardedRequest {
     /** The shard that determines the destination, or {@link ShardGroupTopology#LEADER}. */
     int shard;
 
-    /**
-     * The shards that the request uses; bit i is shard i. It is 0 if the request is routed by its subscription, or to
-     * this group's leader.
-     */
+    /** The shards that the request is known to use; bit i is shard i. It is 0 for a request about a subscription. */
     long shards;
+
+    /** Whether a handler has found the {@link #shard}, on this node or on one that has returned the request. */
+    boolean isShardConfirmed;
+
+    /** The group that gets the request, or {@link ShardGroupTopology#OWN}. It can change while the request is queued. */
+    int group = ShardGroupTopology.OWN;
 
     /** The name of the existing subscription that the request refers to and is routed by; null for none. */
     final @Nullable String targetSubscription;
@@ -53,18 +54,27 @@ final class ForwardedRequest {
      */
     long deadlineNanos;
 
-    /** Whether the request may have spent some of its time on another group, so that its timeout says nothing about this one. */
-    boolean hasAwaitedOwner;
+    /** Whether the request uses no other shards than {@link #shards}. */
+    private boolean isExact = true;
 
-    /** Whether the request must not go to this group's leader yet, because a direct request could be executed after it. */
-    boolean isHeld;
-
-    ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String targetSubscription) {
+    ForwardedRequest(WebSocketCommandCall call, @Nullable String targetSubscription) {
         this.call = call;
-        this.shard = shard;
-        this.shards = shards;
+        this.shard = call.routingShard;
         this.targetSubscription = targetSubscription;
         this.deadlineNanos = sentNanos + call.routingNanosLeft;
+    }
+
+    void setShards(CommandShards named) {
+        shards = named.mask();
+        isExact = named.isExact();
+    }
+
+    /** Routes the request by the shard for which a handler has refused it. Only that shard's group executes it now. */
+    void confirmShard(int refusedShard, long usedShards) {
+        shard = refusedShard;
+        shards |= usedShards;
+        isExact = true;
+        isShardConfirmed = true;
     }
 
     /**
@@ -79,34 +89,29 @@ final class ForwardedRequest {
     }
 
     /**
-     * Returns whether the request goes to this group's leader, instead of following a shard, a subscription or the
-     * request that it cancels.
+     * Returns whether the request goes to this group's leader, whose handler has not seen it yet. Such requests keep their
+     * order among each other, whatever their shards are.
      */
     boolean isForLeader() {
-        return shard == ShardGroupTopology.LEADER && targetSubscription == null && call.cancelTargetNumber == 0;
+        return group == ShardGroupTopology.OWN
+                && !isShardConfirmed
+                && targetSubscription == null
+                && call.cancelTargetNumber == 0;
     }
 
-    /** Returns whether a follower has routed the request to another group, past its own leader. */
-    boolean isDirect() {
-        return call.directRoute != null && shard != ShardGroupTopology.LEADER;
-    }
-
-    /** Routes the request by one shard, or to this group's leader if that is {@link ShardGroupTopology#LEADER}. */
-    void routeBy(int routingShard) {
-        shard = routingShard;
-        shards = routingShard == ShardGroupTopology.LEADER ? 0 : 1L << routingShard;
-    }
-
-    /** Returns the shards that the request may use, as far as a follower can tell; bit i is shard i. */
+    /** Returns the shards for which the request must follow the earlier ones. */
     long possibleShards() {
-        return call.possibleShards.mask();
+        return isExact ? shards : -1L;
     }
 
-    /** Returns those of the {@link #possibleShards} that the request may write. */
-    long writtenShards() {
-        CommandSpec command = call.command();
-        boolean isRoutedByFollower = isDirect() || (isForLeader() && !call.isForPathSubscription());
-        return isRoutedByFollower && command != null && RequestShards.writes(command) ? possibleShards() : 0;
+    /** Returns the shards for which later requests must follow this one. A long poll holds up only those that it names. */
+    long blockedShards() {
+        return isSequential() ? possibleShards() : shards;
+    }
+
+    /** Returns whether the request waits for long polls. One for several groups does not, because each can always have one. */
+    boolean awaitsLongPolls(ShardGroupTopology topology) {
+        return isExact && shards != 0 && topology.isInOneGroup(shards);
     }
 
     /**
@@ -141,6 +146,10 @@ final class ForwardedRequest {
                 || (command.mayBlock() && command.writes() && command.domain() == read.domain());
     }
 
+    boolean isDelayed(long now) {
+        return now - sentNanos < 0;
+    }
+
     /** Detaches the request from its link, so that it is sent again after a delay. */
     void scheduleRetry(long delayNanos) {
         long now = System.nanoTime();
@@ -162,7 +171,7 @@ final class ForwardedRequest {
         long laterWriteShards = 0;
         long laterUnsequencedWriteShards = 0;
         for (ForwardedRequest request : inFlight.reversed()) {
-            long shardMask = argumentShards(request.call);
+            long shardMask = request.call.shards().possibleShards();
             boolean isSequenced = request.call.hasSequenceNumber();
             boolean mayBeReordered = (shardMask & (isSequenced ? laterUnsequencedWriteShards : laterWriteShards)) != 0
                     && !request.call.mayWait();
@@ -215,24 +224,5 @@ final class ForwardedRequest {
             attempt = Attempt.OVERTAKEN;
         }
         return LeaderForwardingPolicy.mayRetry(Transport.WEBSOCKET, command, attempt, retries);
-    }
-
-    /** Returns the mask of the shards that the arguments name, or -1 (all shards) if they are unknown. */
-    static long argumentShards(WebSocketCommandCall call) {
-        CommandSpec command = call.command();
-        if (command == null) {
-            return -1L;
-        }
-        if (!command.needsData()) {
-            return 0;
-        }
-        long shardMask = command.resourceArguments().isEmpty() ? -1L : 0;
-        for (CommandSpec.ResourceArgument nameSpec : command.resourceArguments()) {
-            JsonNode name = call.payload().find(nameSpec.argument());
-            shardMask |= name != null && name.isTextual()
-                    ? 1L << HashSlots.shardOf(name.textValue().getBytes(StandardCharsets.UTF_8))
-                    : -1L;
-        }
-        return shardMask;
     }
 }

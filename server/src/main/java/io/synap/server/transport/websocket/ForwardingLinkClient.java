@@ -42,8 +42,14 @@ final class ForwardingLinkClient {
     /** The number of the shard group at the other end, or {@link ShardGroupTopology#OWN}. */
     final int group;
 
-    /** The shards of the requests that are in flight; bit i is shard i. */
+    /**
+     * The shards that the requests in flight may use; bit i is shard i. The forwarder adds each request as it visits it,
+     * so this covers the requests before the current one.
+     */
     long inFlightShardMask;
+
+    /** The part of {@link #inFlightShardMask} that is not only used by long polls. */
+    long sequentialShardMask;
 
     /**
      * The shards for which the other node has returned a request unexecuted. It returns all later requests for them
@@ -56,13 +62,13 @@ final class ForwardingLinkClient {
 
     private final WebSocketConnection connection;
     private final ShardGroupForwarder forwarder;
+    private final PendingRequests requests;
     private final LeaderRouter router;
     private final Runnable onLeaderLost = this::onConnectionLost;
 
     /** The link's fencing token. Revoking it makes the leader drop the link's pending requests and consumers. */
     private Ticket ticket = Ticket.NONE;
 
-    private @Nullable Server receiver;
     private @Nullable WebSocket socket;
 
     /** The last login command that was replayed on this link. */
@@ -88,10 +94,12 @@ final class ForwardingLinkClient {
     private boolean paused;
     private boolean closed;
 
-    ForwardingLinkClient(WebSocketConnection connection, ShardGroupForwarder forwarder, int group) {
+    ForwardingLinkClient(
+            WebSocketConnection connection, ShardGroupForwarder forwarder, PendingRequests requests, int group) {
         this.group = group;
         this.connection = connection;
         this.forwarder = forwarder;
+        this.requests = requests;
         this.router = connection.endpoint().groupConnector().router();
     }
 
@@ -102,7 +110,6 @@ final class ForwardingLinkClient {
      */
     void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
         unconfirmedPathSubscription = subscription;
-        receiver = leader;
         router.acquireTicket(leader, issued -> openSocket(leader, issued, subscription), () -> onUnreachable(0));
     }
 
@@ -111,7 +118,8 @@ final class ForwardingLinkClient {
             return;
         }
         ticket = issued;
-        Mode mode = leader.group() == ShardGroupTopology.OWN ? Mode.MEMBER : Mode.GROUP;
+        Mode ownGroupMode = forwarder.isRelay() ? Mode.MEMBER : Mode.ROUTER;
+        Mode mode = group == ShardGroupTopology.OWN ? ownGroupMode : Mode.GROUP;
         // The last argument forwards the credentials of the client's handshake. They are omitted if a later login
         // command replaces them, unless the URL's subscription needs them.
         Future<WebSocket> opening = connection
@@ -140,9 +148,6 @@ final class ForwardingLinkClient {
      */
     private void onUnreachable(int httpStatus) {
         closed = true;
-        if (httpStatus == 0) {
-            router.reportUnreachable(Objects.requireNonNull(receiver));
-        }
         forwarder.onLinkUnreachable(this, httpStatus);
     }
 
@@ -219,7 +224,7 @@ final class ForwardingLinkClient {
             if (frame.isText()) {
                 onReplyHeader(frame.textData());
             } else if (isUnfragmentedReply(frame)
-                    && forwarder.dropReplyIfOverBudget(
+                    && requests.dropReplyIfOverBudget(
                             nextReplyRequestNumber, frame.binaryData().length())) {
                 nextReplyRequestNumber = NO_REPLY;
             } else if (frame.isBinary() || frame.isContinuation()) {
@@ -227,7 +232,7 @@ final class ForwardingLinkClient {
                     relayFrameToClient(frame);
                 }
                 if (frame.isFinal() && nextReplyRequestNumber != NO_REPLY && !closed) {
-                    forwarder.onReplyComplete(nextReplyRequestNumber);
+                    requests.onReplyComplete(nextReplyRequestNumber);
                     nextReplyRequestNumber = NO_REPLY;
                 }
             }
@@ -250,15 +255,15 @@ final class ForwardingLinkClient {
         long number = ReplyHeader.number(text);
         switch (ReplyHeader.of(text)) {
             case ANSWER -> nextReplyRequestNumber = number;
-            case RETURNED -> forwarder.onReturned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
-            case OVERLOADED -> forwarder.failRequest(number, ErrorCode.OVERLOADED);
-            case ENDED -> forwarder.subscriptions().ended(number);
-            case DONE -> forwarder.onReplyComplete(number);
-            case CANCELLED -> forwarder.onCancelled(number);
-            case LOST -> forwarder.onLostByReceiver(number);
-            case INTERRUPTED -> forwarder.subscriptions().interrupt(number);
+            case RETURNED -> requests.onReturned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
+            case OVERLOADED -> requests.fail(number, ErrorCode.OVERLOADED);
+            case ENDED -> requests.subscriptions().ended(number);
+            case DONE -> requests.onReplyComplete(number);
+            case CANCELLED -> requests.onCancelled(number);
+            case LOST -> requests.fail(number, ErrorCode.LEADER_LOST);
+            case INTERRUPTED -> requests.subscriptions().interrupt(number);
             case PROGRESS -> pendingProgressHeader = text;
-            case FIELDS -> forwarder.subscriptions().setFields(number, ReplyHeader.argument(text));
+            case FIELDS -> requests.subscriptions().setFields(number, ReplyHeader.argument(text));
             case HANDOVER -> draining = true;
         }
     }
@@ -274,10 +279,9 @@ final class ForwardingLinkClient {
         // header is an event, which is always delivered.
         boolean shouldDeliver = opened != null
                 ? opened.confirm()
-                : nextReplyRequestNumber == NO_REPLY || forwarder.onReplyStart(nextReplyRequestNumber);
+                : nextReplyRequestNumber == NO_REPLY || requests.onReplyStart(nextReplyRequestNumber);
         if (pendingProgressHeader != null) {
-            forwarder
-                    .subscriptions()
+            requests.subscriptions()
                     .progress(
                             ReplyHeader.number(pendingProgressHeader),
                             SubscriptionProgress.parse(ReplyHeader.argument(pendingProgressHeader)),
@@ -353,7 +357,6 @@ final class ForwardingLinkClient {
         // Fence the requests, subscriptions and transactions that the other node may still have.
         if (!closed && forwarder.mayHaveClientStateOn(this)) {
             ticket.revoke();
-            router.lostWrites().onRevoked(Objects.requireNonNull(receiver), ticket, forwarder.writtenShardsOn(this));
         }
         if (socket != null && !closed) {
             router.removeInFlight(onLeaderLost);

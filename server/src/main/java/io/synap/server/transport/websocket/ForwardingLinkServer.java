@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The server side of a {@link ForwardingLinkClient}, on the node that executes the forwarded requests. Confined to its
  * event loop.
  *
- * <p>A request that this node cannot execute is forwarded further only if it came from a member of the same shard
+ * <p>A request that this node cannot execute is forwarded further only if it came from a relay of the same shard
  * group. Otherwise it is returned to the sender, as are all later requests for the same shards, until a header reopens
  * those shards. This keeps a later request from overtaking the returned one when the shard migrates here.
  */
@@ -44,7 +44,19 @@ final class ForwardingLinkServer {
     }
 
     boolean isFromOwnGroup() {
+        return mode.isFromOwnGroup();
+    }
+
+    boolean isFromRelay() {
         return mode == ShardGroupConnector.Mode.MEMBER;
+    }
+
+    /**
+     * Returns the closed shards that handlers must not access. A member does not know the shards of every request, and
+     * relies on this leader to authorize a request before it returns it. So its requests always reach their handlers.
+     */
+    long shardsClosedToHandlers() {
+        return mode == ShardGroupConnector.Mode.ROUTER ? closedShards : 0;
     }
 
     /** Returns whether the sender retries requests and resumes subscriptions after a failover. */
@@ -97,8 +109,9 @@ final class ForwardingLinkServer {
     ForwardedRequestHeader admit() {
         ForwardedRequestHeader forwardingHeader = headers.remove();
         closedShards &= ~forwardingHeader.reopenedShards();
-        if ((closedShards & forwardingHeader.shards()) != 0) {
-            returnToSender(forwardingHeader, Long.numberOfTrailingZeros(closedShards & forwardingHeader.shards()));
+        long closed = closedShards & forwardingHeader.shards() & ~shardsClosedToHandlers();
+        if (closed != 0) {
+            returnToSender(forwardingHeader, Long.numberOfTrailingZeros(closed));
             return null;
         }
         loggingIn = forwardingHeader.isLogin();
@@ -115,6 +128,8 @@ final class ForwardingLinkServer {
         closedShards |= forwardingHeader.shards();
         if (shard == ShardGroupTopology.LEADER) {
             startDraining();
+        } else if (isFromOwnGroup()) {
+            closedShards |= 1L << shard;
         }
         if (forwardingHeader.isLogin()) {
             onLoginCompleted(null);

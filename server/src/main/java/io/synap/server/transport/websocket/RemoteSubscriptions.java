@@ -24,11 +24,7 @@ final class RemoteSubscriptions {
      */
     final class Placeholder implements SubscriptionHandle {
         private final String name;
-        private final int shard;
-
-        /** The shards that the subscribe request names; bit i is shard i. */
-        private final long namedShards;
-
+        private int shard;
         private final @Nullable ForwardedRequestHeader header;
 
         /** The subscribe request; null once the subscription is open, if it cannot be resumed. */
@@ -46,7 +42,6 @@ final class RemoteSubscriptions {
         private Placeholder(String name, int shard, WebSocketCommandCall subscribeCall) {
             this.name = name;
             this.shard = shard;
-            this.namedShards = ForwardedRequest.argumentShards(subscribeCall);
             this.subscribeCall = subscribeCall;
             this.header = subscribeCall.forwardingHeader();
         }
@@ -131,10 +126,6 @@ final class RemoteSubscriptions {
         return placeholders.containsKey(number);
     }
 
-    boolean mayUse(int shard) {
-        return placeholders.values().stream().anyMatch(placeholder -> (placeholder.namedShards & 1L << shard) != 0);
-    }
-
     boolean isAnyOn(ForwardingLinkClient link) {
         return placeholders.values().stream().anyMatch(placeholder -> placeholder.link == link);
     }
@@ -147,6 +138,8 @@ final class RemoteSubscriptions {
         Placeholder opened = placeholders.get(request.call.requestNumber());
         if (opened != null) {
             opened.link = request.link;
+            opened.shard = request.shard;
+            request.call.routingShard = request.shard;
             opened.subscribeCall = opened.progress == null ? null : request.call;
         }
     }

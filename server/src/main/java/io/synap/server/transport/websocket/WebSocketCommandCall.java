@@ -9,6 +9,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.control.account.ConnectionCommandDescriptors;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -16,7 +17,6 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.LeaderRequiredException;
 import io.synap.server.core.dispatch.RequestCancellation;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
@@ -24,7 +24,6 @@ import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.OperationRequester;
-import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
@@ -69,12 +68,8 @@ final class WebSocketCommandCall extends WebSocketCall {
     /** The remaining time to route this request to the node that executes it. All attempts share this timeout. */
     long routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
 
-    /** The route to the group that serves the request's only shard; null unless a follower has found one. */
-    @Nullable
-    DirectRoute directRoute;
-
-    /** The shards in which the request can conflict with a direct one; unknown unless a follower has direct routes. */
-    RequestShards possibleShards = RequestShards.UNKNOWN;
+    /** The shard by which a follower sends the request, or {@link ShardGroupTopology#LEADER}. */
+    int routingShard = ShardGroupTopology.LEADER;
 
     private int attempts;
 
@@ -166,7 +161,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     WebSocketCommandCall newResubscription(SubscriptionProgress from) {
         WebSocketCommandCall next = newAttempt();
         next.setCommand(Objects.requireNonNull(command()), executor().registry().counter(commandName()));
-        next.possibleShards = possibleShards;
+        next.routingShard = routingShard;
         next.attempts = 0;
         next.routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
         // A resubscription is the first retry after a failover.
@@ -178,6 +173,12 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     boolean isResubscription() {
         return resubscription;
+    }
+
+    /** Returns the shards that follow from the request's arguments. */
+    CommandShards shards() {
+        CommandSpec command = command();
+        return command == null ? CommandShards.UNKNOWN : CommandShards.of(command, payload);
     }
 
     boolean hasSequenceNumber() {
@@ -329,16 +330,16 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
         closeLargeBody();
         ForwardingLinkServer link = connection.pipeline().linkServer();
-        // Only an active leader forwards another node's request further, and only for a member of its own group.
+        // Only an active leader forwards another node's request further, and only for a relay of its own group.
         // Otherwise the sender gets the request back.
         if (link != null
                 && forwardingHeader != null
                 && cancelTargetNumber == 0
-                && (!link.isFromOwnGroup()
+                && (!link.isFromRelay()
                         || link.isDraining()
                         || connection.endpoint().isFollower())) {
             if (!resubscription) {
-                link.returnToSender(forwardingHeader, link.isFromOwnGroup() ? ShardGroupTopology.LEADER : shard);
+                link.returnToSender(forwardingHeader, link.isFromRelay() ? ShardGroupTopology.LEADER : shard);
             }
             abandon();
             return true;

@@ -106,7 +106,7 @@ final class WebSocketCommandPipeline {
         return decodingOnWorker
                 || pendingTokenLogin != null
                 || awaitsLogCapacityOrHook()
-                || (forwarder != null && forwarder.hasBarrierRequest())
+                || (forwarder != null && forwarder.requests.hasBarrier())
                 || (linkServer != null && linkServer.isLoggingIn())
                 || runningCallCount - (deferredCalls == null ? 0 : deferredCalls.uncountedWaits())
                         >= connection.endpoint().settings().commandsMax();
@@ -325,15 +325,6 @@ final class WebSocketCommandPipeline {
         return failover != null && failover.forwardedPathSubscription() != null;
     }
 
-    /**
-     * Returns whether another node may serve a subscription of this connection to a shard. Acknowledgements and
-     * publishes must then arrive over the same connection to that node.
-     */
-    boolean hasRemoteSubscriptionTo(int shard) {
-        return isPathForwarded()
-                || (forwarder != null && forwarder.subscriptions().mayUse(shard));
-    }
-
     /** Records the arrival of input, and discards the cached read fence, which is too old for these requests. */
     void onInputArrived(long nowNanos) {
         arrivalNanos = nowNanos;
@@ -381,7 +372,7 @@ final class WebSocketCommandPipeline {
      * all of them.
      */
     boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> filter) {
-        return forwarder != null && forwarder.hasRequestBefore(number, filter);
+        return forwarder != null && forwarder.requests.hasBefore(number, filter);
     }
 
     /**
@@ -424,7 +415,7 @@ final class WebSocketCommandPipeline {
         WebSocketCommandCall target =
                 deferredCalls == null ? null : deferredCalls.findWaiting(id, cancel.requestNumber());
         return target != null
-                && (target.cancelWait() || (forwarder != null && forwarder.tryCancelQueued(target, cancel)));
+                && (target.cancelWait() || (forwarder != null && forwarder.requests.tryCancelQueued(target, cancel)));
     }
 
     /** Sends or executes the forwarder's queued requests, as far as their order allows. */
@@ -443,10 +434,13 @@ final class WebSocketCommandPipeline {
 
     /**
      * Returns the bit mask of the shards that this request must not access locally, because earlier forwarded requests
-     * for them are pending.
+     * for them are pending or were returned.
      */
     long pendingShardMaskBefore(long number) {
-        return forwarder == null || connection.endpoint().isFollower() ? 0 : forwarder.pendingShardMaskBefore(number);
+        if (forwarder == null) {
+            return linkServer == null ? 0 : linkServer.shardsClosedToHandlers();
+        }
+        return connection.endpoint().isFollower() ? 0 : forwarder.requests.shardsBefore(number);
     }
 
     byte @Nullable [] lastLoginCommand() {

@@ -12,11 +12,9 @@ import io.synap.server.core.command.LeaderForwardingPolicy.Role;
 import io.synap.server.core.command.LeaderForwardingPolicy.Scope;
 import io.synap.server.core.command.LeaderForwardingPolicy.Session;
 import io.synap.server.core.command.RequestRoute;
-import io.synap.server.core.dispatch.DirectRouteResolver;
 import io.synap.server.core.dispatch.RequestCancellation;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.topology.DirectRoute;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -54,30 +52,14 @@ final class WebSocketRequestRouting {
         boolean isBehindForwarded = route == RequestRoute.FENCED
                 && !command.has(CommandTrait.ON_MEMBER)
                 && pipeline.hasForwardedBefore(call.requestNumber(), earlier -> earlier.mustPrecede(command));
-        DirectRouteResolver resolver = endpoint.commands().directRoutes();
-        if (resolver.isEnabled() && !call.isForPathSubscription()) {
-            call.possibleShards =
-                    RequestShards.of(command, call.payload(), endpoint.node().groups());
-            call.directRoute = directRoute(resolver, call, command);
+        if (!call.isForPathSubscription()) {
+            call.routingShard =
+                    LeaderForwardingPolicy.routingShard(endpoint.node(), command, call.payload(), call.identity());
         }
-        DirectRoute directRoute = call.directRoute;
         // A read of another group's shard needs no fence from this group's leader.
-        boolean isDirectRead = route == RequestRoute.FENCED && directRoute != null && directRoute.leadsToOwner();
-        return isBehindForwarded || isDirectRead ? RequestRoute.FORWARDED : route;
-    }
-
-    private static @Nullable DirectRoute directRoute(
-            DirectRouteResolver resolver, WebSocketCommandCall call, CommandSpec command) {
-        DirectRoute route = resolver.resolve(command, call.payload(), call.identity());
-        // A later request to this group's leader could neither wait for a long poll, nor be sure that it has started.
-        // A repeat gets here only after a change of this node's role. The leader's term fences its first attempt.
-        if (route != null
-                && (call.mayWait()
-                        || call.isFailoverRetry()
-                        || call.connection.pipeline().hasRemoteSubscriptionTo(route.shard()))) {
-            route.requireOwnLeader();
-        }
-        return route;
+        boolean isRemoteRead = route == RequestRoute.FENCED
+                && LeaderForwardingPolicy.destination(endpoint.node(), call.routingShard) != ShardGroupTopology.OWN;
+        return isBehindForwarded || isRemoteRead ? RequestRoute.FORWARDED : route;
     }
 
     /** Routes a request on a follower, without regard to the earlier requests of its connection. */
