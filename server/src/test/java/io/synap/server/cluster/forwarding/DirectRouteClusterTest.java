@@ -8,6 +8,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.testkit.FaultProxy;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -19,6 +20,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -73,12 +75,7 @@ class DirectRouteClusterTest {
         // A leader that stops would hand over to a follower, so the followers stop, and the leader steps down.
         String follower = near.leader();
         List<String> others = near.followers();
-        String limited = near.call(
-                        follower,
-                        "apikey.create",
-                        "{'name':'limited','permissions':[{'resource':'kv:*granted','actions':['read','write']}]}")
-                .at("/key/key")
-                .asText();
+        String limited = keyFor("kv:*granted");
         Eventually.until(() -> put(follower, "granted", limited).join().statusCode() / 100 == 2);
         DataNode asLeader = near.node(follower);
         others.forEach(near::stop);
@@ -87,8 +84,8 @@ class DirectRouteClusterTest {
                     && near.node(follower).groups().leader(2) != null
                     && LeaderForwardingPolicy.servesOwnClients(near.node(follower)));
             CompletableFuture<HttpResponse<String>> forbidden = put(follower, "forbidden", limited);
-            CompletableFuture<HttpResponse<String>> partition = near.request(
-                    follower, "POST", "/command", "{'command':'stream.stats','payload':{'room':'{far}topic/0'}}");
+            CompletableFuture<HttpResponse<String>> topic = near.request(
+                    follower, "POST", "/command", "{'command':'topic.stats','payload':{'topic':'{far}topic'}}");
 
             assertThat(put(follower, "granted", limited).join().statusCode()).isEqualTo(200);
             assertThat(near.request(follower, "POST", "/kv/set", "{'key':'{far}alone','value':'1'}")
@@ -104,8 +101,8 @@ class DirectRouteClusterTest {
             assertThat(forbidden.join().body())
                     .as("only the follower's own leader judges a request that the follower would refuse")
                     .contains("NO_LEADER");
-            assertThat(partition.join().body())
-                    .as("the room of a partition takes the path of its topic")
+            assertThat(topic.join().body())
+                    .as("only the follower's own leader finds the shards of a topic")
                     .contains("NO_LEADER");
         } finally {
             for (String name : others) {
@@ -130,13 +127,78 @@ class DirectRouteClusterTest {
                 .isEqualTo("direct");
     }
 
+    @Test
+    void requestForAnotherGroupTakesOneHop() throws Exception {
+        String follower = follower();
+        JsonWebSocketClient socket = near.socket(follower, "/ws");
+        long byFollower = forwardedBy(follower);
+        long byLeader = forwardedBy(near.leader());
+        List<String> requests = List.of(
+                "kv.set {'key':'{far}hop','value':'1'}",
+                "kv.mget {'keys':['{far}hop','{far}absent']}",
+                "redis.call {'args':['INCR','{far}hop']}",
+                "script.eval {'script':'return 1','keys':['{far}hop']}",
+                "transaction.run {'commands':[{'command':'kv.incr','payload':{'key':'{far}hop'}}]}",
+                "queue.create {'queue':'{far}hops'}",
+                "queue.receive {'queue':'{far}hops','wait_ms':1}",
+                "queue.subscribe {'queue':'{far}hops'}");
+
+        for (String request : requests) {
+            List<String> parts = List.of(request.split(" ", 2));
+            succeeded(socket.ask(parts.getFirst(), parts.getLast()));
+            assertThat(forwardedBy(follower)).as(request).isEqualTo(++byFollower);
+        }
+
+        assertThat(forwardedBy(near.leader())).isEqualTo(byLeader);
+    }
+
+    @Test
+    void ownLeaderReturnsARequestForAnotherGroupInsteadOfForwardingIt() throws Exception {
+        String follower = follower();
+        JsonWebSocketClient socket = limitedSocket(follower);
+        long byFollower = forwardedBy(follower);
+        long byLeader = forwardedBy(near.leader());
+
+        succeeded(socket.ask("redis.call", "{'args':['SET','{far}returned','1']}"));
+
+        assertThat(forwardedBy(follower)).isEqualTo(byFollower + 2);
+        assertThat(forwardedBy(near.leader())).isEqualTo(byLeader);
+        assertThat(far.call(far.leader(), "kv.get", "{'key':'{far}returned'}").asInt())
+                .isEqualTo(1);
+    }
+
+    /** Returns how many WebSocket requests a member has sent to a leader. */
+    private static long forwardedBy(String member) {
+        return near.tracker(member).links().counter(MemberLinks.Event.FORWARDED).sum();
+    }
+
+    private static String keyFor(String resource) {
+        String request = "{'name':'limited-%s','permissions':[{'resource':'%s','actions':['read','write']}]}";
+        return near.call(near.leader(), "apikey.create", request.formatted(UUID.randomUUID(), resource))
+                .at("/key/key")
+                .asText();
+    }
+
+    /** The follower's own leader authorizes each {@code redis.call} of this client, and then returns it. */
+    private static JsonWebSocketClient limitedSocket(String follower) {
+        String key = keyFor("kv:{far}*");
+        for (String member : ThreeVoterCluster.VOTERS) {
+            // The key must have reached the members of both groups.
+            Eventually.until(() -> far.request(member, "GET", "/kv/%7Bfar%7Dabsent", "", key)
+                            .join()
+                            .statusCode()
+                    != 401);
+        }
+        return near.socket(follower, "/ws", key);
+    }
+
     private static CompletableFuture<HttpResponse<String>> put(String member, String name, String key) {
         return near.request(member, "PUT", "/kv/%7Bfar%7D" + name, "1", key);
     }
 
     @Test
-    void pipelineKeepsItsOrderOnBothPathsWhileTheShardMigrates() throws Exception {
-        JsonWebSocketClient socket = near.socket(follower(), "/ws");
+    void pipelineKeepsItsOrderWhileRequestsAreReturnedAndTheShardMigrates() throws Exception {
+        JsonWebSocketClient socket = limitedSocket(follower());
         List<Integer> acknowledged = new ArrayList<>();
         int sent = 0;
         for (int group : List.of(1, 2, 1, 2)) {
@@ -164,7 +226,7 @@ class DirectRouteClusterTest {
                 == 200);
     }
 
-    /** Returns the acknowledged items. A {@code redis.call} goes to the follower's leader. */
+    /** Returns the acknowledged items. */
     private static List<Integer> pushBatch(JsonWebSocketClient socket, int first, int count)
             throws InterruptedException {
         for (int item = first; item < first + count; item++) {

@@ -2,23 +2,43 @@ package io.synap.server.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.engine.EngineOptions;
+import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
-import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec.ResourceArgument;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.oplog.ShardControlOperation;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.replication.replica.ClientPorts;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.testkit.TestCluster;
 import io.synap.server.transport.http.HttpRoutingProbe;
 import io.synap.server.transport.resp.RespRoutingProbe;
 import io.synap.server.transport.websocket.WebSocketRoutingProbe;
 import java.io.IOException;
+import java.lang.ref.Reference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -30,7 +50,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -53,7 +72,9 @@ final class RoutingTableTest {
 
         "-" is unrouted: the command runs here if the role allows it. See RequestRoute for the other routes.
         A RESP cell is a RespRequestRouting.Kind; "*" means that the command needs the leader unless its kind lets it run here.
-        "direct" says whether a follower can send the command to the shard group of its name, past its own leader.
+        "sent to" says which leader a follower chooses: the "owner" of the shard, or its "own". The names of the request are
+        "foreign" (in another group), "spanning" (in two groups), or "unknown" (missing); "relay" has foreign names on a relay.
+        Without that row, the own leader always gets the request, and executes it or returns it with its shard.
         WebSocket retries are the limits without/with a later write to the same shard in flight.
         """;
 
@@ -75,10 +96,14 @@ final class RoutingTableTest {
             implements MemberLinks.Client {}
 
     private final Map<Role, DataNode> nodes = new EnumMap<>(Role.class);
+    private final DataNode router = newShardedFollower(FeatureLevel.RETURNED_REQUESTS);
+    private final DataNode relay = newShardedFollower(FeatureLevel.MIN);
 
     @AfterEach
     void closeEngines() {
         nodes.values().forEach(node -> node.engine().close());
+        router.engine().close();
+        relay.engine().close();
     }
 
     @Test
@@ -103,34 +128,13 @@ final class RoutingTableTest {
                 .hasContent(table);
     }
 
-    @Test
-    void firstPathVariableOfEveryRouteIsTheShardArgument() {
-        Map<String, String> variableByRoute = new TreeMap<>();
-        Map<String, String> argumentByRoute = new TreeMap<>();
-        for (CommandSpec command : CommandCatalogue.ALL) {
-            String argument = LeaderForwardingPolicy.shardArgument(command);
-            for (CommandRoute route : command.routes()) {
-                if (argument != null && !route.pathVariableNames().isEmpty()) {
-                    String name = route.method() + " " + route.template();
-                    variableByRoute.put(name, route.pathVariableNames().getFirst());
-                    argumentByRoute.put(name, argument);
-                }
-            }
-        }
-
-        assertThat(variableByRoute).containsAllEntriesOf(argumentByRoute);
-        for (String type : List.of("hashes", "lists", "sets", "sorted-sets")) {
-            assertThat(variableByRoute.keySet()).anyMatch(name -> name.contains("/api/v1/" + type + "/"));
-        }
-    }
-
     private String http(String name) {
         CommandSpec command = CommandCatalogue.get(name);
         return block(
                         HttpRoutingProbe.Session.values(),
                         (node, session) -> HttpRoutingProbe.route(node, session, command),
                         HttpRoutingProbe.retry(command))
-                + direct(LeaderForwardingPolicy.shardArgument(command) != null);
+                + destinations(command);
     }
 
     private String webSocket(String name) {
@@ -139,11 +143,74 @@ final class RoutingTableTest {
                         WebSocketRoutingProbe.Session.values(),
                         (node, session) -> WebSocketRoutingProbe.route(node, session, command),
                         WebSocketRoutingProbe.retry(command))
-                + direct(WebSocketRoutingProbe.mayGoDirectly(command));
+                + destinations(command);
     }
 
-    private static String direct(boolean isPossible) {
-        return isPossible ? pad("direct") + "yes\n" : "";
+    private String destinations(CommandSpec command) {
+        List<String> cells = List.of(
+                "foreign " + destination(router, command, List.of("{far}a", "{far}b")),
+                "spanning " + destination(router, command, List.of("{far}a", "{near}b")),
+                "unknown " + destination(router, command, List.of()),
+                "relay " + destination(relay, command, List.of("{far}a", "{far}b")));
+        // The second name of a command with only one is dropped, so it cannot span groups.
+        boolean hasOneName = payload(command, List.of("a", "b")).equals(payload(command, List.of("a", "c")));
+        String row = cells.stream()
+                .filter(cell -> !(hasOneName && cell.startsWith("spanning")))
+                .collect(Collectors.joining(", "));
+        return row.contains("owner") ? pad("sent to") + row + "\n" : "";
+    }
+
+    private static String destination(DataNode node, CommandSpec command, List<String> names) {
+        int shard = LeaderForwardingPolicy.routingShard(
+                node, command, JsonObjectReader.of(payload(command, names)), ClientIdentity.OPEN);
+        return LeaderForwardingPolicy.destination(node, shard) == ShardGroupTopology.OWN ? "own" : "owner";
+    }
+
+    /** Returns a payload with two names, as far as the command has room for them, or with none. */
+    private static ObjectNode payload(CommandSpec command, List<String> names) {
+        ObjectNode payload = JsonNodeFactory.instance.objectNode();
+        if (names.isEmpty()) {
+            return payload;
+        }
+        if (command.name().startsWith("redis.call")) {
+            names.forEach(payload.putArray("args").add("MGET")::add);
+        } else if (command.name().equals("transaction.run")) {
+            ArrayNode steps = payload.putArray("commands");
+            names.forEach(name -> steps.addObject()
+                    .put("command", "kv.get")
+                    .putObject("payload")
+                    .put("key", name));
+        } else if (command.family() == CommandFamily.JOB) {
+            payload.put("type", names.getFirst());
+        }
+        List<ResourceArgument> arguments = CommandShards.nameArguments(command);
+        for (ResourceArgument argument : arguments) {
+            if (argument.field().type().kind().equals(JsonType.STRING.kind())) {
+                payload.put(argument.argument(), names.get(argument.equals(arguments.getFirst()) ? 0 : 1));
+            } else {
+                names.forEach(payload.putArray(argument.argument())::add);
+            }
+        }
+        return payload;
+    }
+
+    /** Returns a follower of group 1 that knows group 2 as the owner of the names with the hash tag "far". */
+    private static DataNode newShardedFollower(int featureLevel) {
+        DataNode node = newNode(Role.FOLLOWER);
+        node.featureLevel().watch(featureLevel, _ -> {});
+        node.groups().setGroups(1, List.of(2), "");
+        node.groups().setLeader(2, new Server("m1", "127.0.0.1", new ClientPorts(1, 1), "token").withGroup(2));
+        OperationBatch batch = new OperationBatch();
+        batch.add(new ShardControlOperation.SetPlacement(new ShardPlacement(ShardPlacement.State.AWAY, 2, 1)));
+        Shard shard = node.shard(TestCluster.shardOf("far"));
+        shard.lock();
+        try {
+            shard.apply(batch.operation(0), 1, new OperationOutcome(), ShardAccessor.noSink());
+        } finally {
+            shard.unlock();
+            Reference.reachabilityFence(batch);
+        }
+        return node;
     }
 
     private String resp(String request) {

@@ -26,10 +26,6 @@ public final class WebSocketRoutingProbe {
                 .toLowerCase(Locale.ROOT);
     }
 
-    public static boolean mayGoDirectly(CommandSpec command) {
-        return LeaderForwardingPolicy.shardArgument(command) != null && !command.mayBlock();
-    }
-
     public static String retry(CommandSpec command) {
         return "plain %s, numbered %s, subscription or lease %s"
                 .formatted(
