@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -128,6 +129,33 @@ final class RoutingTableTest {
                 .hasContent(table);
     }
 
+    /** A follower finds the name of a REST request by the name of its path variable. */
+    @Test
+    void pathVariablesOfEveryRouteIncludeItsName() {
+        Map<String, Boolean> hasNameByRoute = new TreeMap<>();
+        for (CommandSpec command : CommandCatalogue.ALL) {
+            List<ResourceArgument> names = CommandShards.nameArguments(command);
+            if (names.size() == 1 && hasOneName(command) && !destinations(command).isEmpty()) {
+                command.routes().stream()
+                        .filter(route -> !route.pathVariableNames().isEmpty())
+                        .forEach(route -> hasNameByRoute.put(
+                                route.method() + " " + route.template(),
+                                route.pathVariableNames()
+                                        .contains(names.getFirst().argument())));
+            }
+        }
+
+        assertThat(hasNameByRoute)
+                .allSatisfy((route, hasName) -> assertThat(hasName).as(route).isTrue());
+        for (String type : List.of("hashes", "lists", "sets", "sorted-sets")) {
+            assertThat(hasNameByRoute.keySet()).anyMatch(name -> name.contains("/api/v1/" + type + "/"));
+        }
+    }
+
+    private static boolean hasOneName(CommandSpec command) {
+        return payload(command, List.of("a", "b")).equals(payload(command, List.of("a", "c")));
+    }
+
     private String http(String name) {
         CommandSpec command = CommandCatalogue.get(name);
         return block(
@@ -152,10 +180,8 @@ final class RoutingTableTest {
                 "spanning " + destination(router, command, List.of("{far}a", "{near}b")),
                 "unknown " + destination(router, command, List.of()),
                 "relay " + destination(relay, command, List.of("{far}a", "{far}b")));
-        // The second name of a command with only one is dropped, so it cannot span groups.
-        boolean hasOneName = payload(command, List.of("a", "b")).equals(payload(command, List.of("a", "c")));
         String row = cells.stream()
-                .filter(cell -> !(hasOneName && cell.startsWith("spanning")))
+                .filter(cell -> !(hasOneName(command) && cell.startsWith("spanning")))
                 .collect(Collectors.joining(", "));
         return row.contains("owner") ? pad("sent to") + row + "\n" : "";
     }
