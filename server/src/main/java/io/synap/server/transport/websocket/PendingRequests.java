@@ -117,7 +117,7 @@ final class PendingRequests {
     ForwardedRequest removeAndDiscardReadFence(long number) {
         ForwardedRequest request = Objects.requireNonNull(requests.remove(number));
         lastUsedNanos = System.nanoTime();
-        failover().discardReadFence();
+        connection.pipeline().getOrCreateFailover().discardReadFence();
         if (request == barrierRequest) {
             barrierRequest = null;
         }
