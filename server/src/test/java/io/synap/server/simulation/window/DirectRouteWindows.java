@@ -34,6 +34,9 @@ final class DirectRouteWindows {
     /** A follower regards its session as expired within this time after the timeout of a request. */
     private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(2);
 
+    /** Ratis lets a leader continue after the first of these pauses, and makes it step down after the second. */
+    private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(8), Duration.ofSeconds(15));
+
     private final Window window;
     private final SimulatedNode owner;
     private final SimulatedNode ownLeader;
@@ -130,6 +133,26 @@ final class DirectRouteWindows {
                 "SET " + key + " 1 KEEPTTL",
                 "SET " + key + " 2");
         window.rules.countIf(SafetyRule.WRITE_FOLLOWS_LOST_WRITE_TO_LEADER, hasWaited);
+    }
+
+    /** The owner is paused with a lost write in its socket, so its session outlasts the timeout on the follower's clock. */
+    void pauseOwner() throws Exception {
+        window.removePeers(owner);
+        Interception write = withhold(owner, Interception.containing(key));
+        CompletableFuture<Reply> lost = window.start(client, "SET " + key + " 1");
+        window.await("the first write", write::hasMatched);
+        Runnable repair = loseWithoutRevocation(write, follower, owner);
+        window.require("a failed write", !lost.join().succeeded());
+        window.pause(owner, window.random.oneOf(PAUSES));
+        CompletableFuture<Reply> overwrite = window.start(client, "SET " + key + " 2 KEEPTTL");
+        Thread.sleep(REPEAT_TIME);
+        if (!overwrite.isDone()) {
+            repair.run();
+        }
+        window.require("the second write", overwrite.join().succeeded());
+        write.close();
+        window.awaitEffects();
+        window.expect("GET " + key, "2", "a paused owner has executed a lost write after a later one");
     }
 
     /** Returns whether the second write has waited for the revocation. */

@@ -315,7 +315,28 @@ final class Window {
         }
     }
 
+    /** Makes a leader the only voter of its group. The other members join it with empty disks when the window heals. */
+    void removePeers(SimulatedNode leader) throws MissedException {
+        for (SimulatedNode peer : peers(leader)) {
+            peer.tolerateFailures(failure -> String.valueOf(failure.getMessage()).contains("was removed from the"));
+            require("the removal of " + peer, deployment.admin().post(leader, "remove", "{'node':'" + peer + "'}"));
+            crash(peer, /* powerCut= */ true);
+            peer.disk().wipe();
+            peer.tolerateFailures(_ -> false);
+        }
+    }
+
     // --- Faults ---
+
+    /** Pauses a node's process, and returns when it has resumed. */
+    void pause(SimulatedNode node, Duration duration) throws IOException, InterruptedException {
+        trace(node + " is paused for " + duration.toSeconds() + " s");
+        try (Closeable _ = deployment.workloads().processPaused(node.host())) {
+            node.pause();
+            Thread.sleep(duration);
+            node.process().resume();
+        }
+    }
 
     /** Adds a fault that {@link #heal} ends, and returns it. */
     <T extends Closeable> T inject(T fault) {

@@ -43,6 +43,7 @@ enum WindowKind {
     LOST_DIRECT_WRITE(window -> new DirectRouteWindows(window).loseDirectWrite()),
     LOST_WRITE_ON_LEADER_PATH(window -> new DirectRouteWindows(window).loseWriteOnLeaderPath()),
     EXPIRED_DIRECT_SESSION(window -> new DirectRouteWindows(window).outlastDirectSession()),
+    PAUSED_OWNER(window -> new DirectRouteWindows(window).pauseOwner()),
     FENCED_TRANSACTION(window -> new DirectRouteWindows(window).timeOutTransaction()),
     OVERTAKEN_DIRECT_WRITE(window -> new DirectRouteWindows(window).overtakeDirectWrite()),
     UNREACHABLE_OWNER(window -> new DirectRouteWindows(window).dropOwnersPort()),
