@@ -54,16 +54,20 @@ public enum SafetyRule {
     WEBSOCKET_WRITE_IS_NOT_REPEATED,
     /** {@code LeaderForwardingPolicy} repeats no read of a WebSocket that a later write of its pipeline has overtaken. */
     OVERTAKEN_READ_IS_NOT_REPEATED,
-    /** {@code ShardGroupForwarder} holds a request for its own leader while a direct one for its shard has no reply. */
-    LEADER_PATH_AWAITS_DIRECT_REQUEST,
-    /** {@code DirectRoute} sends a request to its own leader while an earlier one for its shard is there. */
-    DIRECT_REQUEST_FOLLOWS_LEADER_PATH,
-    /** {@code LostWriteFence} keeps the repeat of a direct write away from the own leader until the lost attempt is fenced. */
-    REPEAT_KEEPS_ITS_PATH,
-    /** {@code LostWriteFence} holds a write for the own leader until a lost direct write to its shard is fenced. */
-    LEADER_PATH_AWAITS_DIRECT_REVOCATION,
-    /** {@code LostWriteFence} sends a write through the own leader after one to its shard was lost on that path. */
-    WRITE_FOLLOWS_LOST_WRITE_TO_LEADER,
+    /** {@code ShardGroupForwarder} holds a request with unknown shards while an earlier one is in flight to another group. */
+    UNKNOWN_SHARDS_AWAIT_EARLIER_REQUEST,
+    /** {@code ShardGroupForwarder} holds a request for another group while an earlier one with unknown shards is in flight. */
+    REQUEST_AWAITS_UNKNOWN_SHARDS,
+    /** {@code MemberSessionClient} holds the repeat of a write until its owner has confirmed the revocation of the lost attempt. */
+    REPEAT_AWAITS_OWNERS_CONFIRMATION,
+    /** The same for a later write, also if the own leader has returned it. */
+    WRITE_AWAITS_OWNERS_CONFIRMATION,
+    /** The same after the session timeout, which a paused owner does not count. */
+    FENCE_OUTLASTS_PAUSE,
+    /** {@code HttpLeaderForwarder} and {@code ForwardingLinkServer} return a follower's request for another group. */
+    OWN_LEADER_RETURNS_LATE_WRITE,
+    /** They return a request whose shard has migrated. */
+    FORMER_OWNER_RETURNS_LATE_WRITE,
     /** {@code RpcRetries} reports an unknown outcome if the response to a writing RPC is lost, and all retries fail. */
     LOST_RPC_RESPONSE_IS_IN_DOUBT,
 

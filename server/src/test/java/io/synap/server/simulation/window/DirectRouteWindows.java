@@ -1,11 +1,7 @@
 package io.synap.server.simulation.window;
 
-import static java.util.Objects.requireNonNull;
-
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.node.DataNode;
-import io.synap.server.core.topology.DirectRoute;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.simulation.cluster.SimulatedNode;
 import io.synap.server.simulation.invariant.SafetyRule;
@@ -21,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * The scripts for a follower of the other group, which sends some requests directly to the shard's owner, and the rest to
- * its own leader. Confined to the window's thread.
+ * The scripts for a follower of the other group, which sends its requests directly to the shard's owner. A request with
+ * unknown shards first goes to its own leader, which returns it. Confined to the window's thread.
  */
 final class DirectRouteWindows {
     /** Longer than the timeout of a heartbeat, and shorter than that of a session. */
@@ -31,11 +27,18 @@ final class DirectRouteWindows {
     /** Shorter than the timeout of a connection attempt. */
     private static final Duration PROMPT_TIME = Duration.ofSeconds(1);
 
-    /** A follower regards its session as expired within this time after the timeout of a request. */
-    private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(2);
+    /** Ratis lets the only voter of a group lead on after this pause. */
+    private static final Duration TOLERATED_PAUSE = Duration.ofSeconds(8);
 
-    /** Ratis lets a leader continue after the first of these pauses, and makes it step down after the second. */
-    private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(8), Duration.ofSeconds(15));
+    /** After this pause, Ratis makes a leader step down. */
+    private static final Duration LONG_PAUSE = Duration.ofSeconds(15);
+
+    /**
+     * A withheld write that its client knows as failed.
+     *
+     * @param repair lets the follower revoke the write's ticket
+     */
+    private record LostWrite(WindowClient writer, Interception write, Runnable repair) {}
 
     private final Window window;
     private final SimulatedNode owner;
@@ -48,7 +51,7 @@ final class DirectRouteWindows {
         this.window = window;
         owner = window.leader();
         ownLeader = window.otherLeader();
-        follower = findFollowerWithDirectRoute(window, ownLeader);
+        follower = window.peers(ownLeader).getFirst();
         client = window.connect(follower, Transport.WEBSOCKET);
         key = window.key("direct");
         // These open both links.
@@ -56,29 +59,16 @@ final class DirectRouteWindows {
         window.call(client, appendThroughLeader(0));
     }
 
-    /** The faults of an earlier window can keep a follower on the path through its leader. */
-    private static SimulatedNode findFollowerWithDirectRoute(Window window, SimulatedNode leader)
-            throws MissedException {
-        for (SimulatedNode peer : window.peers(leader)) {
-            DataNode node = window.probe(peer).data();
-            if (new DirectRoute(node.groups(), requireNonNull(node.leaderTracker()), window.shard, /* isWrite= */ true)
-                    .leadsToOwner()) {
-                return peer;
-            }
-        }
-        throw new MissedException("a follower with a direct route");
-    }
-
     /** A direct write is late, and the next request of its pipeline goes through the follower's own leader. */
     void delayDirectWrite() throws Exception {
         checkOrder(owner, appendDirectly(1), appendThroughLeader(2));
-        window.rules.count(SafetyRule.LEADER_PATH_AWAITS_DIRECT_REQUEST);
+        window.rules.count(SafetyRule.UNKNOWN_SHARDS_AWAIT_EARLIER_REQUEST);
     }
 
     /** A write to the follower's own leader is late, and the next request of its pipeline has a direct route. */
     void delayWriteToLeader() throws Exception {
         checkOrder(ownLeader, appendThroughLeader(1), appendDirectly(2));
-        window.rules.count(SafetyRule.DIRECT_REQUEST_FOLLOWS_LEADER_PATH);
+        window.rules.count(SafetyRule.REQUEST_AWAITS_UNKNOWN_SHARDS);
     }
 
     private void checkOrder(SimulatedNode firstReceiver, String first, String second) throws Exception {
@@ -94,13 +84,13 @@ final class DirectRouteWindows {
     }
 
     /** An idempotent write is late, and the follower can neither revoke its ticket nor open another link to the owner. */
-    void repeatWithoutDirectPath() throws Exception {
+    void repeatDirectWrite() throws Exception {
         String queue = "','payload':{'queue':'" + key + "-queue'}";
         window.call("'command':'queue.create" + queue);
         Interception pause = withhold(owner, Interception.containing("queue.pause"));
         CompletableFuture<Reply> reply = window.start(client, "'command':'queue.pause" + queue);
         window.await("the direct write", pause::hasMatched);
-        Runnable repair = loseWithoutRevocation(pause, follower, owner);
+        Runnable repair = loseWithoutRevocation(pause, owner);
         Thread.sleep(REPEAT_TIME);
         boolean hasWaited = !reply.isDone();
         if (hasWaited) {
@@ -111,94 +101,115 @@ final class DirectRouteWindows {
         pause.close();
         window.awaitEffects();
         if (!window.read("'command':'queue.stats" + queue).contains("\"paused\":false")) {
-            throw new AssertionError("a write was executed after its repeat, which took another path");
+            throw new AssertionError("a write was executed after its repeat");
         }
         window.call("'command':'queue.delete" + queue);
-        window.rules.countIf(SafetyRule.REPEAT_KEEPS_ITS_PATH, hasWaited);
+        window.rules.countIf(SafetyRule.REPEAT_AWAITS_OWNERS_CONFIRMATION, hasWaited);
     }
 
-    /** A direct write fails with an unknown outcome, and the next write to its key can only go through the own leader. */
+    /** A direct write fails with an unknown outcome, and the follower cannot reach the owner when the next one arrives. */
     void loseDirectWrite() throws Exception {
-        String second = "SET " + key + (window.random.chance(0.5) ? " 2" : " 2 KEEPTTL");
-        boolean hasWaited = overwriteLostWrite(follower, owner, "SET " + key + " 1", second);
-        window.rules.countIf(SafetyRule.LEADER_PATH_AWAITS_DIRECT_REVOCATION, hasWaited);
+        String ownKey = keyOfOwnGroup();
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        expectPromptly(lost.writer, "SET " + ownKey + " 1", "a lost write has delayed a write to another group");
+        boolean hasWaited = overwrite(lost, "a lost write was executed after a later one");
+        window.rules.countIf(SafetyRule.WRITE_AWAITS_OWNERS_CONFIRMATION, hasWaited);
     }
 
-    /** A write is lost before or behind the follower's own leader, and the next write to its key has a direct route. */
-    void loseWriteOnLeaderPath() throws Exception {
-        boolean isForwarded = window.random.chance(0.5);
-        boolean hasWaited = overwriteLostWrite(
-                isForwarded ? ownLeader : follower,
-                isForwarded ? owner : ownLeader,
-                "SET " + key + " 1 KEEPTTL",
-                "SET " + key + " 2");
-        window.rules.countIf(SafetyRule.WRITE_FOLLOWS_LOST_WRITE_TO_LEADER, hasWaited);
+    /** A write is lost on its way to the follower's own leader, and arrives there after a direct write to its key. */
+    void loseWriteToLeader() throws Exception {
+        LostWrite lost = loseWrite(ownLeader, throughLeader("kv.set", 1));
+        window.call(lost.writer, "SET " + key + " 2");
+        deliverLate(lost, "the follower's leader has forwarded a lost write after a later one");
+        window.rules.count(SafetyRule.OWN_LEADER_RETURNS_LATE_WRITE);
     }
 
-    /** The owner is paused with a lost write in its socket, so its session outlasts the timeout on the follower's clock. */
+    /** The only voter of a group is paused after a lost write, so the session outlasts its timeout on the follower's clock. */
     void pauseOwner() throws Exception {
         window.removePeers(owner);
-        Interception write = withhold(owner, Interception.containing(key));
-        CompletableFuture<Reply> lost = window.start(client, "SET " + key + " 1");
-        window.await("the first write", write::hasMatched);
-        Runnable repair = loseWithoutRevocation(write, follower, owner);
-        window.require("a failed write", !lost.join().succeeded());
-        window.pause(owner, window.random.oneOf(PAUSES));
-        CompletableFuture<Reply> overwrite = window.start(client, "SET " + key + " 2 KEEPTTL");
-        Thread.sleep(REPEAT_TIME);
-        if (!overwrite.isDone()) {
-            repair.run();
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        Duration pause = window.random.oneOf(List.of(TOLERATED_PAUSE, LONG_PAUSE));
+        window.pause(owner, () -> Thread.sleep(pause));
+        boolean hasWaited = overwrite(lost, "a paused owner has executed a lost write after a later one");
+        window.rules.countIf(SafetyRule.FENCE_OUTLASTS_PAUSE, hasWaited && pause.equals(TOLERATED_PAUSE));
+    }
+
+    /** The owner never confirms the revocation, and gets the lost write after its successor has executed a later one. */
+    void replaceOwner() throws Exception {
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        if (window.random.chance(0.5)) {
+            window.pause(owner, () -> overwriteAtSuccessor(lost));
+        } else {
+            window.startTransfer(owner, window.peers(owner).getFirst());
+            overwriteAtSuccessor(lost);
         }
-        window.require("the second write", overwrite.join().succeeded());
-        write.close();
-        window.awaitEffects();
-        window.expect("GET " + key, "2", "a paused owner has executed a lost write after a later one");
+        Thread.sleep(window.random.millis(0, 1_000));
+        deliverLate(lost, "a former leader has forwarded a lost write after a later one");
+    }
+
+    private void overwriteAtSuccessor(LostWrite lost) throws InterruptedException, MissedException {
+        var _ = window.awaitSuccessor(owner);
+        window.call(lost.writer, "SET " + key + " 2");
+    }
+
+    /** The shard migrates while the revocation is unconfirmed, and its former owner gets the lost write after a later one. */
+    void migrateAfterLostWrite() throws Exception {
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        window.move();
+        window.call(lost.writer, "SET " + key + " 2");
+        deliverLate(lost, "a shard's former owner has forwarded a lost write after a later one");
+        window.rules.count(SafetyRule.FORMER_OWNER_RETURNS_LATE_WRITE);
+    }
+
+    private LostWrite loseWrite(SimulatedNode receiver, String command) throws InterruptedException, MissedException {
+        WindowClient writer = window.random.chance(0.5) ? client : window.connect(follower, Transport.HTTP);
+        // A follower closes the idle links of a WebSocket.
+        window.call(writer, "SET " + key + " 0");
+        Interception write = withhold(receiver, Interception.containing(key));
+        CompletableFuture<Reply> reply = window.start(writer, command);
+        window.await("the first write", write::hasMatched);
+        Runnable repair = loseWithoutRevocation(write, receiver);
+        window.require("a failed write", !reply.join().succeeded());
+        return new LostWrite(writer, write, repair);
     }
 
     /** Returns whether the second write has waited for the revocation. */
-    private boolean overwriteLostWrite(SimulatedNode sender, SimulatedNode receiver, String first, String second)
-            throws Exception {
-        String ownKey = keyOfOwnGroup();
-        WindowClient writer = window.random.chance(0.5) ? client : window.connect(follower, Transport.HTTP);
-        Interception write =
-                window.inject(window.network.withhold(sender.host(), receiver.host(), Interception.containing(key)));
-        CompletableFuture<Reply> lost = window.start(writer, first);
-        window.await("the first write", write::hasMatched);
-        Runnable repair = loseWithoutRevocation(write, sender, receiver);
-        window.require("a failed write", !lost.join().succeeded());
-        if (sender.equals(follower) && receiver.equals(owner)) {
-            expectPromptly(
-                    writer, "SET " + ownKey + " 1 KEEPTTL", "a lost direct write has delayed a write to another group");
-        }
-        CompletableFuture<Reply> overwrite = window.start(writer, second);
+    private boolean overwrite(LostWrite lost, String violation) throws InterruptedException, MissedException {
+        String second = window.random.oneOf(
+                List.of("SET " + key + " 2", "SET " + key + " 2 KEEPTTL", throughLeader("kv.set", 2)));
+        CompletableFuture<Reply> reply = window.start(lost.writer, second);
         Thread.sleep(REPEAT_TIME);
-        boolean hasWaited = !overwrite.isDone();
+        boolean hasWaited = !reply.isDone();
         if (hasWaited) {
-            repair.run();
+            lost.repair.run();
         }
-        window.require("the second write", overwrite.join().succeeded());
-        write.close();
-        window.awaitEffects();
-        window.expect("GET " + key, "2", "a lost write was executed after a later one, which took another path");
+        window.require("the second write", reply.join().succeeded());
+        deliverLate(lost, violation);
         return hasWaited;
     }
 
-    /** The direct path stays broken until two pipelined writes have timed out, and the follower's session has expired. */
+    private void deliverLate(LostWrite lost, String violation) throws InterruptedException {
+        lost.write.close();
+        window.awaitEffects();
+        window.expect("GET " + key, "2", violation);
+    }
+
+    /** The owner stays unreachable until two pipelined writes have timed out, and the follower's session has expired. */
     void outlastDirectSession() throws Exception {
         String queue = "','payload':{'queue':'" + key + "-queue'}";
         window.call("'command':'queue.create" + queue);
         Interception pause = withhold(owner, Interception.containing("queue.pause"));
         client.send("'command':'queue.pause" + queue);
         window.await("the direct write", pause::hasMatched);
-        var _ = loseWithoutRevocation(pause, follower, owner);
+        Runnable repair = loseWithoutRevocation(pause, owner);
         client.send("'command':'queue.pause" + queue);
         for (Reply reply : List.of(client.receive(), client.receive())) {
-            if (!reply.succeeded()
-                    && !reply.hasCode(code -> code == ErrorCode.NO_LEADER || code == ErrorCode.LEADER_LOST)) {
+            if (!reply.hasCode(code -> code == ErrorCode.NO_LEADER || code == ErrorCode.LEADER_LOST)) {
                 throw new AssertionError("the timeout of a request for another group has ended with " + reply.text());
             }
         }
-        Thread.sleep(EXPIRY_MARGIN);
+        repair.run();
+        Thread.sleep(REPEAT_TIME);
         expectPromptly(client, "'command':'queue.resume" + queue, "a write still waits for an expired session");
         pause.close();
         window.awaitEffects();
@@ -208,22 +219,18 @@ final class DirectRouteWindows {
         window.call("'command':'queue.delete" + queue);
     }
 
-    /** A pipelined transaction for the follower's own group waits for the fence of a lost direct write until it times out. */
-    void timeOutTransaction() throws Exception {
+    /** A transaction for the follower's own group follows a lost direct write whose revocation is unconfirmed. */
+    void runTransactionAfterLostWrite() throws Exception {
         String ownKey = keyOfOwnGroup();
         window.call("SET " + ownKey + " 0");
-        Interception write = withhold(owner, Interception.containing(key));
-        CompletableFuture<Reply> lost = window.start(client, "SET " + key + " 1");
-        window.await("the direct write", write::hasMatched);
-        var _ = loseWithoutRevocation(write, follower, owner);
-        window.require("a failed write", !lost.join().succeeded());
+        var _ = loseWrite(owner, "SET " + key + " 1");
         String id = "','payload':{'client_id':'" + key + "'";
-        client.send("'command':'transaction.multi" + id + "}");
-        client.send("'command':'kv.set" + id + ",'key':'" + ownKey + "','value':'1'}");
-        client.send("'command':'transaction.exec" + id + "}");
-        window.require("a timeout of the transaction", !client.receive().succeeded());
-        Thread.sleep(EXPIRY_MARGIN);
+        String violation = "a lost write has delayed a transaction in another group";
+        expectPromptly(client, "'command':'transaction.multi" + id + "}", violation);
+        expectPromptly(client, "'command':'kv.set" + id + ",'key':'" + ownKey + "','value':'1'}", violation);
         window.expect("GET " + ownKey, "0", "a step of a transaction was executed without it");
+        expectPromptly(client, "'command':'transaction.exec" + id + "}", violation);
+        window.expect("GET " + ownKey, "1", "a transaction has lost its step");
     }
 
     /** A direct write is late, and its pipeline continues with requests for its shard and for the follower's own group. */
@@ -234,8 +241,8 @@ final class DirectRouteWindows {
                 appendDirectly(1),
                 "'command':'kv.mset','payload':{'pairs':{'" + key + "':'2'}}",
                 "'command':'kv.mget','payload':{'keys':['" + ownKey + "']}",
-                "'command':'topic.list','payload':{}",
-                "SET " + ownKey + " 1");
+                "SET " + ownKey + " 1",
+                "'command':'topic.list','payload':{}");
         client.send(pipeline.getFirst());
         window.await("the direct write", write::hasMatched);
         pipeline.stream().skip(1).forEach(client::send);
@@ -251,25 +258,21 @@ final class DirectRouteWindows {
 
     /** The owner's HTTP port drops the follower's segments while a read is in flight. */
     void dropOwnersPort() throws Exception {
-        Transport transport = window.random.oneOf(List.of(Transport.HTTP, Transport.WEBSOCKET));
-        WindowClient reader = transport == Transport.WEBSOCKET ? client : window.connect(follower, transport);
+        String ownKey = keyOfOwnGroup();
+        WindowClient reader = window.random.chance(0.5) ? client : window.connect(follower, Transport.HTTP);
         Interception read = withhold(owner, Interception.containing(key));
         CompletableFuture<Reply> reply = window.start(reader, "GET " + key);
         window.await("the direct read", read::hasMatched);
         window.onHeal(window.network.block(follower.host(), owner.host(), port -> port == Ports.HTTP));
         read.resetSender();
-        if (!reply.join().succeeded()) {
-            throw new AssertionError("a lost read was not repeated through the own leader: "
-                    + reply.join().text());
+        if (!reply.join().hasCode(code -> code == ErrorCode.NO_LEADER || code == ErrorCode.LEADER_LOST)) {
+            throw new AssertionError(
+                    "a read at an unreachable owner has ended with " + reply.join().text());
         }
-        // At the latest, this request finds the owner unreachable.
-        window.call(window.connect(follower, transport), "GET " + key);
-        for (String command : List.of("GET " + key, "SET " + key + " 1")) {
-            expectPromptly(
-                    window.connect(follower, transport),
-                    command,
-                    "a request has waited for an unreachable owner again");
-        }
+        expectPromptly(reader, "SET " + ownKey + " 1", "an unreachable owner has delayed a write to another group");
+        window.heal();
+        Thread.sleep(REPEAT_TIME);
+        expectPromptly(window.connect(follower, reader.transport), "GET " + key, "a follower still avoids the owner");
     }
 
     /** A group that has just been added has no shard, so it gets one. */
@@ -294,12 +297,11 @@ final class DirectRouteWindows {
         }
     }
 
-    /** Breaks the connection of a withheld write. The sender can neither revoke its ticket nor connect, until the result is run. */
-    private Runnable loseWithoutRevocation(Interception write, SimulatedNode sender, SimulatedNode receiver) {
-        Interception revocation = window.inject(window.network.withhold(
-                sender.host(), receiver.host(), Interception.containing(HeaderNames.MEMBER_HEARTBEAT.toString())));
+    /** Breaks the connection of a withheld write. The follower can neither revoke its ticket nor connect, until the result is run. */
+    private Runnable loseWithoutRevocation(Interception write, SimulatedNode receiver) {
+        Interception revocation = withhold(receiver, Interception.containing(HeaderNames.MEMBER_HEARTBEAT.toString()));
         SimulatedNetwork.Handle refusal =
-                window.inject(window.network.refuse(sender.host(), receiver.host(), port -> port == Ports.HTTP));
+                window.inject(window.network.refuse(follower.host(), receiver.host(), port -> port == Ports.HTTP));
         write.resetSender();
         return () -> {
             refusal.close();
@@ -315,8 +317,12 @@ final class DirectRouteWindows {
         return "'command':'kv.append','payload':{'key':'" + key + "','value':'" + digit + "'}";
     }
 
-    /** A follower has no direct route for a {@code redis.call}. */
     private String appendThroughLeader(int digit) {
-        return "APPEND " + key + " " + digit;
+        return throughLeader("kv.append", digit);
+    }
+
+    /** Only the follower's leader knows whether a write with a {@code client_id} belongs to a transaction. */
+    private String throughLeader(String command, int value) {
+        return "'command':'" + command + "','payload':{'client_id':'none','key':'" + key + "','value':'" + value + "'}";
     }
 }

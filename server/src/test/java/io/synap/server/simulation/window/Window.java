@@ -328,12 +328,14 @@ final class Window {
 
     // --- Faults ---
 
-    /** Pauses a node's process, and returns when it has resumed. */
-    void pause(SimulatedNode node, Duration duration) throws IOException, InterruptedException {
-        trace(node + " is paused for " + duration.toSeconds() + " s");
-        try (Closeable _ = deployment.workloads().processPaused(node.host())) {
-            node.pause();
-            Thread.sleep(duration);
+    /** Pauses a node's process while the task runs. */
+    void pause(SimulatedNode node, Task meanwhile) throws Exception {
+        trace(node + " is paused");
+        Closeable declaration = deployment.workloads().processPaused(node.host());
+        node.pause();
+        try (declaration) {
+            meanwhile.run();
+        } finally {
             node.process().resume();
         }
     }

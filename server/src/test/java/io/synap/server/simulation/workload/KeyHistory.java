@@ -110,7 +110,7 @@ final class KeyHistory {
             if (overtaken.equals(request.predecessor)) {
                 return null;
             }
-            if (overtaken.end < request.begin) {
+            if (overtaken.end < request.begin || request.equals(overtaken.fencedBy)) {
                 done.set(other);
             }
         }

@@ -87,6 +87,7 @@ final class KeyPool {
             history.add(operation, requests.getLast());
         }
         client.execute(requests);
+        requests.forEach(request -> fenceLostWrites(history, request, client.transport()));
         history.check();
         for (Request request : requests) {
             if (request.outcome == Request.Outcome.UNKNOWN
@@ -96,6 +97,17 @@ final class KeyPool {
             }
         }
         return requests.getLast();
+    }
+
+    private void fenceLostWrites(KeyHistory history, Request later, ClusterClient.Transport transport) {
+        abandonedWrites.forEach((lost, itsHistory) -> {
+            if (itsHistory.equals(history)
+                    && lost.fencedBy == null
+                    && MemberSessionExpiry.isFencedBy(lost, later, transport)) {
+                lost.fencedBy = later;
+                context.count("writes after lost ones");
+            }
+        });
     }
 
     void verify() throws InterruptedException {

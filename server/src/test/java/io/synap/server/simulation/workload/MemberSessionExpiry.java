@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Derives from the injected faults when a leader must have ended what a member has forwarded (decision 101). Confined
- * to simulated threads. Members are identified by their addresses.
+ * Derives when a leader must have ended what a member has forwarded (decision 101): after the session timeout, which
+ * follows from the injected faults, or before a later write, whatever the faults. Confined to simulated threads. Members
+ * are identified by their addresses.
  */
 final class MemberSessionExpiry {
     /** The session timeout of ten seconds, with a margin for clock drift and for a heartbeat in flight. */
@@ -70,6 +71,18 @@ final class MemberSessionExpiry {
         return request.abandonedAt != Request.NEVER
                 && (hasExpired(request.member)
                         || unpausedNanosSince(request.abandonedAt, request.member) > 2 * timeoutNanos);
+    }
+
+    /**
+     * Returns whether a later write has needed a ticket that the member issues only after the revocation of the lost
+     * write's ticket. This involves no timeout, so it also holds across pauses. Another client's connection can have an
+     * older ticket, except over HTTP.
+     */
+    static boolean isFencedBy(Request lost, Request later, ClusterClient.Transport laterTransport) {
+        boolean isWrite = later.succeeded() && later.command.retry() != Command.Retry.ALWAYS;
+        boolean followsLoss = later.attempts == 1 && later.begin > lost.abandonedAt;
+        boolean hasNewTicket = later.client.equals(lost.client) || laterTransport == ClusterClient.Transport.HTTP;
+        return isWrite && followsLoss && hasNewTicket && later.member.equals(lost.member);
     }
 
     /** A leader does not count its own pause, and any other member can be the leader. */

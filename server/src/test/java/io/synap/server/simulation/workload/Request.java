@@ -36,6 +36,10 @@ final class Request {
     @Nullable
     Request predecessor;
 
+    /** A later write after which this request, whose outcome is unknown, must not take effect. */
+    @Nullable
+    Request fencedBy;
+
     /** The number in the client's idempotency session; it also serves as request ID and retry ID. */
     long number;
 
@@ -88,6 +92,7 @@ final class Request {
         return "[" + seconds(begin) + ", " + seconds(end) + "] " + client + " #" + number + " via " + member + ": "
                 + command + " -> "
                 + (succeeded() ? value : outcome + " " + error) + (attempts > 1 ? " (" + attempts + " attempts)" : "")
-                + (predecessor == null ? "" : " (pipelined after #" + predecessor.number + ")");
+                + (predecessor == null ? "" : " (pipelined after #" + predecessor.number + ")")
+                + (fencedBy == null ? "" : " (fenced by " + fencedBy.client + " #" + fencedBy.number + ")");
     }
 }
