@@ -25,9 +25,9 @@ import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The shards of a request, derived from its descriptor and its arguments without running its handler. Immutable.
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * differ if the shards depend on stored state, as those of a topic, a scan or a script do, or if a name is missing or
  * malformed. No method throws: the handler reports an invalid request.
  *
- * <p>Two effects of a write are not counted: the eviction of other keys, and the removal of a room's exclusive groups
- * when a key command removes the room. Both stay within the shard group of the mask.
+ * <p>An exact mask omits two kinds of shards, which are always in the shard group of the mask: those in which a write
+ * evicts keys, and those of the exclusive groups that a request reaches through their room.
  *
  * @param mask the shards of the names in the request; bit i is shard i
  * @param isExact whether the request uses no other shard
@@ -70,22 +70,6 @@ public record CommandShards(long mask, boolean isExact) {
             return UNKNOWN;
         }
         return command.name().equals(TRANSACTION) ? ofTransaction(payload) : ofCommand(command, payload);
-    }
-
-    /** Returns the shards of a REST request, as far as the decoded first variable of its path tells them. */
-    public static CommandShards ofPath(CommandSpec command, byte[] variable) {
-        if (command.family() == CommandFamily.JOB) {
-            String name = new String(variable, UTF_8);
-            boolean isId = command.routes().getFirst().template().contains("{id}");
-            return ofJobType(isId ? JobStorageNames.typeOfId(name) : name);
-        }
-        List<ResourceArgument> arguments = nameArguments(command);
-        // The path of an exclusive group can begin with its room.
-        if (arguments.isEmpty() || command.family() == CommandFamily.GROUP) {
-            return ofUnnamed(command);
-        }
-        CommandShards shards = ofNames(command, List.of(variable));
-        return arguments.size() == 1 ? shards : shards.and(UNKNOWN);
     }
 
     /** Returns the mask of a request in the Redis protocol, without allocation. */
@@ -125,10 +109,15 @@ public record CommandShards(long mask, boolean isExact) {
         if (command.name().startsWith("transaction.")) {
             return UNKNOWN;
         }
+        // This command takes a list of keys in place of the key that it declares.
+        if (command.name().equals("kv.touch") && payload.has("keys")) {
+            return ofAll(namesIn(field(payload, "keys")));
+        }
         CommandShards shards = ofUnnamed(command);
         for (ResourceArgument argument : nameArguments(command)) {
             if (isSharded(argument)) {
-                shards = shards.and(ofField(field(payload, argument.argument()), holdsOneName(argument)));
+                JsonNode names = field(payload, argument.argument());
+                shards = shards.and(holdsOneName(argument) ? ofName(names) : ofAll(namesIn(names)));
             }
         }
         return shards;
@@ -161,7 +150,7 @@ public record CommandShards(long mask, boolean isExact) {
         return usesUnnamedShards ? UNKNOWN : NONE;
     }
 
-    /** A transaction uses the shards of its steps and of its watches. */
+    /** A transaction uses the shards of its steps and of its watches. Without any, a session needs one for its reply. */
     private static CommandShards ofTransaction(JsonObjectReader payload) {
         JsonNode steps = field(payload, "commands");
         CommandShards shards = steps.isArray() ? NONE : UNKNOWN;
@@ -169,9 +158,9 @@ public record CommandShards(long mask, boolean isExact) {
             shards = shards.and(ofStep(step.path("command").asText(), step.path("payload")));
         }
         for (String watch : WATCHES) {
-            shards = payload.has(watch) ? shards.and(ofField(field(payload, watch), /* isOneName= */ false)) : shards;
+            shards = payload.has(watch) ? shards.and(ofAll(namesIn(field(payload, watch)))) : shards;
         }
-        return shards;
+        return shards.unknownIfNone();
     }
 
     private static CommandShards ofStep(String name, JsonNode payload) {
@@ -182,22 +171,23 @@ public record CommandShards(long mask, boolean isExact) {
             return payload.isEmpty() ? NONE : ofName(payload.path("key"));
         }
         CommandSpec command = CommandCatalogue.find(name);
-        return command == null || !payload.isObject() ? UNKNOWN : ofCommand(command, JsonObjectReader.of(payload));
+        // A step without a shard, such as a channel's message, must keep its order with requests of the same kind.
+        return command == null || !payload.isObject()
+                ? UNKNOWN
+                : ofCommand(command, JsonObjectReader.of(payload)).unknownIfNone();
     }
 
-    /** A job is a message in the queue of its type, which its id can contain. */
-    private static CommandShards ofJob(JsonObjectReader payload) {
+    /**
+     * Returns the shard of a job command's queue, which follows from its type or its id. An id without a type belongs to
+     * the shard of the types without a hash tag.
+     */
+    public static CommandShards ofJob(JsonObjectReader payload) {
         String type = payload.displayText(JobRunFields.TYPE.name());
         String id = payload.displayText(JobRunFields.ID.name());
-        if (type != null) {
-            return ofJobType(type);
+        if (type == null && id != null) {
+            type = Objects.requireNonNullElse(JobStorageNames.typeOfId(id), "");
         }
-        return id == null ? UNKNOWN : ofJobType(JobStorageNames.typeOfId(id));
-    }
-
-    /** @param type null for an id without a type; such a job is in the shard of the types without a hash tag */
-    private static CommandShards ofJobType(@Nullable String type) {
-        return ofName(TextNode.valueOf(JobStorageNames.queueOf(type == null ? "" : type)));
+        return type == null ? UNKNOWN : ofName(TextNode.valueOf(JobStorageNames.queueOf(type)));
     }
 
     private static CommandShards ofRedisCall(JsonWords words) {
@@ -210,10 +200,9 @@ public record CommandShards(long mask, boolean isExact) {
             keys.add(words.array().path(key));
             return result;
         });
-        // An encoded option, or a subcommand, can hide a key from the key specification.
-        boolean mayHideKeys = command.keys().hasKeys()
-                && (keys.isEmpty() || (command.keys().hasMovableKeys() && words.hasObjects()));
-        return mayHideKeys ? UNKNOWN : ofUnnamed(command).and(ofAll(keys));
+        // An option in base64 can hide a key.
+        boolean mayHideKeys = command.keys().hasMovableKeys() && words.hasObjects();
+        return mayHideKeys ? UNKNOWN : ofUnnamed(command).and(ofAll(keys)).unknownIfNone();
     }
 
     /** Returns the arguments with a command's own names. A consumer group is stored with its room. */
@@ -236,10 +225,6 @@ public record CommandShards(long mask, boolean isExact) {
 
     private static boolean holdsOneName(ResourceArgument argument) {
         return argument.field().type().kind().equals(JsonType.STRING.kind());
-    }
-
-    private static CommandShards ofField(JsonNode field, boolean isOneName) {
-        return isOneName ? ofName(field) : ofAll(namesIn(field));
     }
 
     /** Returns the names in a field, which holds one name, a list of names, or key-value pairs in any form. */
@@ -279,6 +264,10 @@ public record CommandShards(long mask, boolean isExact) {
 
     private CommandShards and(CommandShards other) {
         return new CommandShards(mask | other.mask, isExact && other.isExact);
+    }
+
+    private CommandShards unknownIfNone() {
+        return mask == 0 ? UNKNOWN : this;
     }
 
     /** The arguments of a Redis command as a JSON array. */

@@ -1,7 +1,7 @@
 package io.synap.server.data.transaction;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.server.core.command.CommandShards;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Optional;
@@ -11,10 +11,6 @@ import java.util.OptionalLong;
 sealed interface Condition {
     /** The shard that it reads, as a mask; bit i is shard i. */
     long shards();
-
-    private static long shardOf(Bytes name) {
-        return 1L << HashSlots.shardOf(name.toArray());
-    }
 
     /** Always holds. A client adds it so that a server without rollback refuses the transaction. */
     record Always() implements Condition {
@@ -28,7 +24,7 @@ sealed interface Condition {
     record KeyVersion(Bytes key, long version) implements Condition {
         @Override
         public long shards() {
-            return shardOf(key);
+            return CommandShards.maskOf(key.toArray());
         }
     }
 
@@ -36,7 +32,7 @@ sealed interface Condition {
     record RoomOffset(Bytes room, long nextOffset) implements Condition {
         @Override
         public long shards() {
-            return shardOf(room);
+            return CommandShards.maskOf(room.toArray());
         }
     }
 
@@ -47,7 +43,7 @@ sealed interface Condition {
 
         @Override
         public long shards() {
-            return shardOf(queue);
+            return CommandShards.maskOf(queue.toArray());
         }
     }
 
@@ -55,7 +51,7 @@ sealed interface Condition {
     record CommittedOffset(Bytes group, long partition, OptionalLong offset) implements Condition {
         @Override
         public long shards() {
-            return shardOf(group);
+            return CommandShards.maskOf(group.toArray());
         }
     }
 
@@ -63,7 +59,7 @@ sealed interface Condition {
     record OnValue(Bytes key, Optional<Bytes> field, Comparison comparison) implements Condition {
         @Override
         public long shards() {
-            return shardOf(key);
+            return CommandShards.maskOf(key.toArray());
         }
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.data.transaction;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.wire.TransactionSteps;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
@@ -25,13 +26,18 @@ sealed interface PlannedStep {
             CommandSpec effective,
             JsonObjectReader payload,
             List<byte[]> names,
-            long shards,
+            CommandShards commandShards,
             long bytes,
             boolean usesUnnamedKeys)
             implements PlannedStep {
         @Override
         public String name() {
             return command.spec().name();
+        }
+
+        @Override
+        public long shards() {
+            return commandShards.mask();
         }
     }
 

@@ -1,20 +1,18 @@
 package io.synap.server.data.transaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.wire.TransactionSteps;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.PendingReply;
-import io.synap.server.core.dispatch.RequestShards;
 import io.synap.server.core.value.JsonArgumentParser;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -78,15 +76,9 @@ final class TransactionPlanner {
                 .resolve(spec, payload)
                 .orElseGet(() -> new RedisStep(spec, names(spec, payload), /* usesUnnamedKeys= */ false));
         authorize(resolved.effective(), resolved.keys(), isFirstAccessCheck);
-        long shards = spec.family() == CommandFamily.JOB
-                ? RequestShards.ofJob(payload).mask()
-                : 0;
-        // A channel has no shard, and the shards of a topic depend on its partition count.
-        if (!takes(spec, ResourceKind.TOPIC) && !takes(spec, ResourceKind.CHANNEL)) {
-            for (byte[] name : resolved.keys()) {
-                shards |= 1L << HashSlots.shardOf(scratch.set(name).address(), name.length);
-            }
-        }
+        CommandShards shards = spec.family() == CommandFamily.JOB
+                ? CommandShards.ofJob(payload)
+                : CommandShards.ofNames(resolved.effective(), resolved.keys());
         // Halve the heap estimate, which counts two bytes per character.
         long bytes = OpenTransactionRegistry.estimateHeapBytes(step.payload()) / 2;
         return new PlannedStep.Command(
@@ -98,11 +90,6 @@ final class TransactionPlanner {
                 && !spec.resourceArguments().isEmpty();
         return (namesKeys || spec.retrySafety() == RetrySafety.IN_SESSION || spec.has(CommandTrait.IN_TRANSACTION))
                 && !spec.has(CommandTrait.NOT_IN_TRANSACTION);
-    }
-
-    /** Whether the command has an argument for a resource of this kind. */
-    static boolean takes(CommandSpec spec, ResourceKind kind) {
-        return spec.resourceArguments().stream().anyMatch(argument -> argument.resource() == kind);
     }
 
     private void authorize(CommandSpec spec, List<byte[]> names, boolean isFirstAccessCheck) {
@@ -117,26 +104,14 @@ final class TransactionPlanner {
         names.forEach(name -> accessFilter.require(scratch.set(name)));
     }
 
-    /** Returns the resources of a command. A field holds one name, a list of names, or key-value pairs in any form. */
+    /** Returns the names that the client needs permissions on. */
     private List<byte[]> names(CommandSpec spec, JsonObjectReader payload) {
         List<byte[]> names = new ArrayList<>();
-        for (CommandSpec.ResourceArgument name : spec.resourceArguments()) {
-            JsonNode node = payload.find(name.argument());
-            // Skip absent fields, and the name of a consumer group if the command names another resource too.
-            if (node == null
-                    || node.isNull()
-                    || (name.resource() == ResourceKind.GROUP
-                            && spec.resourceArguments().size() > 1)) {
-                continue;
-            }
-            if (node.isObject()) {
-                node.fieldNames()
-                        .forEachRemaining(key -> names.add(scratch.set(key).toArray()));
-                continue;
-            }
-            for (JsonNode element : node.isArray() ? node : List.of(node)) {
-                JsonNode key = element.isObject() ? element.path("key") : element.isArray() ? element.path(0) : element;
-                names.add(JsonArgumentParser.parseText(name.argument(), key, scratch));
+        for (CommandSpec.ResourceArgument argument : CommandShards.nameArguments(spec)) {
+            if (payload.has(argument.field())) {
+                for (JsonNode name : CommandShards.namesIn(payload.requireNode(argument.field()))) {
+                    names.add(JsonArgumentParser.parseText(argument.argument(), name, scratch));
+                }
             }
         }
         return names;

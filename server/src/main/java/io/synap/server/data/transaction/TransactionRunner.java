@@ -1,13 +1,10 @@
 package io.synap.server.data.transaction;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -97,7 +94,8 @@ final class TransactionRunner {
     private void executeAndRespond(
             CommandCall call, Transaction transaction, @Nullable IdempotencySequencer session, long shards) {
         boolean usesUnnamedKeys = transaction.commands().anyMatch(PlannedStep.Command::usesUnnamedKeys);
-        boolean mayExpand = usesUnnamedKeys || transaction.commands().anyMatch(TransactionRunner::usesUnnamedShards);
+        boolean mayExpand = usesUnnamedKeys
+                || transaction.commands().anyMatch(step -> !step.commandShards().isExact());
         byte[] reply = requests.executeOnce(session, "transaction", shards, mayExpand, () -> {
             if (usesUnnamedKeys) {
                 // A script cannot wait for a shard inside a transaction. The locks outlast this nested commit.
@@ -110,14 +108,6 @@ final class TransactionRunner {
         call.out().verbatim(reply);
     }
 
-    /** Partitions, and the exclusive groups of a room, are in the shards of their own names. */
-    private static boolean usesUnnamedShards(PlannedStep.Command step) {
-        CommandSpec spec = step.effective();
-        return spec.family() == CommandFamily.TOPIC
-                || spec.family() == CommandFamily.GROUP
-                || (spec.family() == CommandFamily.STREAM && spec.permission() == Permission.CONFIGURE);
-    }
-
     /**
      * Returns the shard that stores the reply of a transaction that names only topics; 0 if it names none. All attempts
      * must choose the same one, so it cannot depend on a partition count.
@@ -125,14 +115,13 @@ final class TransactionRunner {
     private static long sessionShardOfTopics(Transaction transaction) {
         return transaction
                 .commands()
-                .filter(step -> TransactionPlanner.takes(step.effective(), ResourceKind.TOPIC)
+                .filter(step -> step.effective().family() == CommandFamily.TOPIC
                         && !step.names().isEmpty())
                 .mapToLong(step -> {
                     byte[] topic = step.names().getFirst();
                     long partition = step.payload().integer(TransactionDescriptors.PARTITION_ID, -1);
                     boolean isExplicit = partition >= 0 && partition < TopicPartitioner.PARTITIONS_MAX;
-                    return 1L
-                            << HashSlots.shardOf(isExplicit ? TopicPartitioner.roomOf(topic, (int) partition) : topic);
+                    return CommandShards.maskOf(isExplicit ? TopicPartitioner.roomOf(topic, (int) partition) : topic);
                 })
                 .findFirst()
                 .orElse(0);

@@ -1,12 +1,14 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.HashSlots;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
+import java.util.List;
 import java.util.Objects;
 
 /** The checks before an HTTP request becomes a subscription. Stateless. */
@@ -34,7 +36,8 @@ public final class SubscriptionPrechecks {
         }
         NativeByteString name = new NativeByteString();
         exchange.decodePathVariable(0, name);
-        return 1L << HashSlots.shardOf(name.toArray());
+        return CommandShards.ofNames(CommandCatalogue.get(route.command()), List.of(name.toArray()))
+                .mask();
     }
 
     /** Returns whether the connect hook, a callback to the application's backend, must authorize this client. */

@@ -10,7 +10,8 @@ import java.util.Map;
 
 /** A valid request for each Redis command on data, and the data that the requests need. Stateless. */
 public final class RespCommandSamples {
-    private static final String DATA = """
+    /** The commands that create the data, one in each line. */
+    public static final String DATA = """
         FLUSHALL
         QDELETE k:queue
         QDELETE k:new
