@@ -228,7 +228,7 @@ final class RoutingTableTest {
         node.groups().setLeader(2, new Server("m1", "127.0.0.1", new ClientPorts(1, 1), "token").withGroup(2));
         OperationBatch batch = new OperationBatch();
         batch.add(new ShardControlOperation.SetPlacement(new ShardPlacement(ShardPlacement.State.AWAY, 2, 1)));
-        Shard shard = node.shard(TestCluster.shardOf("far"));
+        Shard shard = node.engine().shard(TestCluster.shardOf("far"));
         shard.lock();
         try {
             shard.apply(batch.operation(0), 1, new OperationOutcome(), ShardAccessor.noSink());
