@@ -116,7 +116,7 @@ class HttpHopsTest {
                 "leader 421",
                 "owner 200");
         String call = "{'jsonrpc':'2.0','id':1,'method':'tools/call',"
-                + "'params':{'name':'kv_set','arguments':{'key':'{far}tool','value':'set'}}}";
+                + "'params':{'name':'key_set','arguments':{'key':'{far}tool','value':'set'}}}";
         TestRequest tool = request(follower, "/mcp").asJson().post(call.replace('\'', '"'));
 
         assertHops(() -> http.send(tool), "follower 200", "leader 421", "owner 200");
