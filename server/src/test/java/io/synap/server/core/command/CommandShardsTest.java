@@ -79,8 +79,8 @@ final class CommandShardsTest {
         stream.ack   | {'room':'a','group':'b'} | a
         jobs.run     | {'type':'{a}mail'}       | a
         jobs.cancel  | {'id':'{a}mail:k'}       | a
-        jobs.run     | {'type':'mail'}          | {synap}
-        jobs.get_run | {'id':'{a}nightly@1'}    | {synap}
+        jobs.run     | {'type':'mail'}          | {logs}
+        jobs.get_run | {'id':'{a}nightly@1'}    | {logs}
         """)
     void consumerGroupIsStoredWithItsRoomAndJobWithItsType(String command, String payload, String name) {
         assertThat(shardsOf(command, payload)).isEqualTo(new CommandShards(mask(name), /* isExact= */ true));
