@@ -315,7 +315,30 @@ final class Window {
         }
     }
 
+    /** Makes a leader the only voter of its group. The other members join it with empty disks when the window heals. */
+    void removePeers(SimulatedNode leader) throws MissedException {
+        for (SimulatedNode peer : peers(leader)) {
+            peer.tolerateFailures(failure -> String.valueOf(failure.getMessage()).contains("was removed from the"));
+            require("the removal of " + peer, deployment.admin().post(leader, "remove", "{'node':'" + peer + "'}"));
+            crash(peer, /* powerCut= */ true);
+            peer.disk().wipe();
+            peer.tolerateFailures(_ -> false);
+        }
+    }
+
     // --- Faults ---
+
+    /** Pauses a node's process while the task runs. */
+    void pause(SimulatedNode node, Task meanwhile) throws Exception {
+        trace(node + " is paused");
+        Closeable declaration = deployment.workloads().processPaused(node.host());
+        node.pause();
+        try (declaration) {
+            meanwhile.run();
+        } finally {
+            node.process().resume();
+        }
+    }
 
     /** Adds a fault that {@link #heal} ends, and returns it. */
     <T extends Closeable> T inject(T fault) {
