@@ -288,9 +288,9 @@ public final class LeaderRouter {
      * @param retry runs in a later event loop iteration if the leader does not confirm the session
      */
     public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
-        int ownGroup = node.groups().ownGroup();
-        CompletableFuture<Ticket> ticket =
-                Objects.requireNonNull(node.leaderTracker()).sessionClient().requestTicket(leader, ownGroup);
+        CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
+                .sessionClient()
+                .requestTicket(leader, node.groups().ownGroup(), LeaderForwardingPolicy.isRelay(node));
         if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
             onSuccess.accept(ticket.resultNow());
             return;

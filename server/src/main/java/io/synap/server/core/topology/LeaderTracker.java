@@ -88,8 +88,6 @@ public final class LeaderTracker {
     private final MemberLinks links = new MemberLinks();
     private final MemberSessionTable sessionTable;
     private final MemberSessionClient sessionClient;
-    private final LostWriteFence lostWrites;
-    private final UnreachableOwners unreachableOwners;
 
     /** The leader's name; empty if it is not known. */
     private volatile String leaderName = "";
@@ -112,8 +110,6 @@ public final class LeaderTracker {
         token = HexFormat.of().formatHex(bytes);
         sessionTable = new MemberSessionTable(nanoClock);
         sessionClient = new MemberSessionClient(self, nanoClock, random::nextLong);
-        lostWrites = new LostWriteFence(nanoClock);
-        unreachableOwners = new UnreachableOwners(sessionClient, nanoClock);
     }
 
     /** The name of this node. */
@@ -243,14 +239,6 @@ public final class LeaderTracker {
     /** The sessions of this node on the leaders of its own and other shard groups. */
     public MemberSessionClient sessionClient() {
         return sessionClient;
-    }
-
-    public LostWriteFence lostWrites() {
-        return lostWrites;
-    }
-
-    public UnreachableOwners unreachableOwners() {
-        return unreachableOwners;
     }
 
     /** Adds a listener that receives the leader's name whenever a leader is set. The listener must not block. */

@@ -25,6 +25,12 @@ import org.slf4j.LoggerFactory;
  * number. To abandon a request, this node <em>revokes</em> its ticket in the next heartbeat. Further tickets are issued
  * only after the leader has confirmed all earlier revocations. Each session has at most one heartbeat in flight.
  *
+ * <p>This is the only fence of a lost write, and it uses no clock. A node reaches a shard only through its session on
+ * the shard's owner, so the next write waits for that owner however long it is paused. A new leader or a new owner of
+ * the shard needs no confirmation, because the former one returns a late request. The exception is a <em>relay</em>,
+ * which reaches all shards through its own leader: until that leader has confirmed the revocations of relayed tickets,
+ * or has a successor, no ticket is issued for another group.
+ *
  * <p>After a failed heartbeat, no ticket is issued until one succeeds. The waiting requests thus share the heartbeats'
  * connection attempts to an unreachable leader, and those back off.
  */
@@ -60,11 +66,6 @@ public final class MemberSessionClient {
             if (session != null) {
                 session.revoke(number);
             }
-        }
-
-        /** Whether the leader has yet to confirm the revocation of any ticket of this session. */
-        boolean hasUnconfirmedRevocations() {
-            return session != null && session.hasPendingRevocations();
         }
 
         /** Keeps the session from becoming idle. Returns false if the leader has ended this ticket's epoch. */
@@ -113,6 +114,9 @@ public final class MemberSessionClient {
     /** The sessions by the leader's token, which identifies its process. */
     private final Map<String, Session> sessions = new HashMap<>();
 
+    /** The session on this group's current leader, if this node has used it as a relay. */
+    private @Nullable Session relaySession;
+
     private @Nullable Transport http;
     private @Nullable Transport resp;
     private long leadingTerm = SessionHeartbeat.NOT_LEADING;
@@ -144,6 +148,9 @@ public final class MemberSessionClient {
     /** Keeps a session on the leader of this node's group, so that no request has to wait for it. */
     public synchronized void keepOpen(Server leader) {
         getOrCreateSession(leader, ShardGroupTopology.OWN).sendHeartbeatIfDue();
+        if (relaySession != null && !relaySession.leader.token().equals(leader.token())) {
+            relaySession = null;
+        }
     }
 
     /**
@@ -151,9 +158,19 @@ public final class MemberSessionClient {
      * this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
+     * @param isRelay whether this node sends the requests for all groups to its own leader
      */
-    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup) {
+    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRelay) {
+        boolean isOwnLeader = leader.group() == ShardGroupTopology.OWN;
+        if (!isOwnLeader && relaySession != null && relaySession.fencesOtherGroups()) {
+            return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+        }
         Session session = getOrCreateSession(leader, ownGroup);
+        if (isOwnLeader && isRelay) {
+            relaySession = session;
+            // The waiters get their numbers first.
+            session.lastRelayedNumber = session.lastTicketNumber + session.waiters.size() + 1;
+        }
         if (session.canIssueTicket()) {
             return CompletableFuture.completedFuture(session.issueTicket());
         }
@@ -178,18 +195,9 @@ public final class MemberSessionClient {
                 // The failed waiters stay in the list, because the heartbeat in flight identifies its waiters by their
                 // list positions.
                 session.failWaiters();
+                relaySession = session.equals(relaySession) ? null : relaySession;
             }
         }
-    }
-
-    /** Keeps an existing session from becoming idle, and returns whether its last heartbeat has failed. */
-    synchronized boolean renewAndCheckFailing(Server leader) {
-        Session session = sessions.get(leader.token());
-        if (session == null) {
-            return false;
-        }
-        session.recentlyUsed = true;
-        return session.lastHeartbeatFailed;
     }
 
     private Session getOrCreateSession(Server leader, int ownGroup) {
@@ -231,6 +239,10 @@ public final class MemberSessionClient {
         int group;
 
         long lastTicketNumber;
+
+        /** The tickets up to this number can carry requests for other groups. */
+        long lastRelayedNumber;
+
         long lastUsedNanos = nanoClock.getAsLong();
         long sentNanos = lastUsedNanos - HEARTBEAT_NANOS;
 
@@ -277,10 +289,9 @@ public final class MemberSessionClient {
             }
         }
 
-        boolean hasPendingRevocations() {
-            synchronized (MemberSessionClient.this) {
-                return !pendingRevocations.isEmpty();
-            }
+        /** Whether this session's leader can still forward an abandoned request to another group. */
+        boolean fencesOtherGroups() {
+            return equals(relaySession) && pendingRevocations.stream().anyMatch(number -> number <= lastRelayedNumber);
         }
 
         private boolean hasUnconfirmedChanges() {
@@ -305,7 +316,7 @@ public final class MemberSessionClient {
          */
         boolean updateAndCheckIdle() {
             long now = nanoClock.getAsLong();
-            if (recentlyUsed || !waiters.isEmpty()) {
+            if (recentlyUsed || !waiters.isEmpty() || fencesOtherGroups()) {
                 recentlyUsed = false;
                 lastUsedNanos = now;
             }

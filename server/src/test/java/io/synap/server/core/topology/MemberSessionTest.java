@@ -3,9 +3,6 @@ package io.synap.server.core.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.engine.EngineOptions;
-import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -22,10 +19,13 @@ import org.junit.jupiter.api.Test;
 /** Members of shard group 1 and the session table of group 2's leader, with a clock that the test advances. */
 class MemberSessionTest {
     private static final Server LEADER = new Server("m1", "localhost", new ClientPorts(1, 2), "token").withGroup(2);
+    private static final Server OWN_LEADER = new Server("n2", "localhost", new ClientPorts(1, 2), "own");
+    private static final Server OWN_SUCCESSOR = new Server("n3", "localhost", new ClientPorts(1, 2), "successor");
 
     private long nanos;
     private long incarnations;
     private boolean partitioned;
+    private boolean isOwnLeaderReachable = true;
     private final MemberSessionTable table = new MemberSessionTable(() -> nanos);
     private final List<SessionHeartbeat> sent = new ArrayList<>();
     private final List<Ticket> closed = new ArrayList<>();
@@ -45,7 +45,7 @@ class MemberSessionTest {
     }
 
     private static CompletableFuture<Ticket> ticket(MemberSessionClient client) {
-        return client.requestTicket(LEADER, 1);
+        return client.requestTicket(LEADER, 1, /* isRelay= */ false);
     }
 
     private boolean admits(Ticket ticket) {
@@ -87,41 +87,75 @@ class MemberSessionTest {
     }
 
     @Test
-    void unreachableOwnerIsAvoidedUntilItAnswersAHeartbeat() {
-        UnreachableOwners unreachable = new UnreachableOwners(member, () -> nanos);
+    void lostWriteStaysFencedHoweverLongItsOwnerIsPaused() {
+        Ticket lost = ticket(member).resultNow();
         partitioned = true;
-        assertThat(ticket(member)).isCompletedExceptionally();
-        unreachable.add(LEADER);
+        lost.revoke();
 
         for (int second = 0; second < 60; second++) {
-            advanceSeconds(1);
-            assertThat(unreachable.contains(LEADER)).isTrue();
+            nanos += TimeUnit.SECONDS.toNanos(1);
+            member.tick();
         }
+        assertThat(ticket(member)).isCompletedExceptionally();
+        table.expire();
         partitioned = false;
-        advanceSeconds(1);
+        connect(member);
 
-        assertThat(unreachable.contains(LEADER)).isFalse();
+        assertThat(admits(lost)).isFalse();
     }
 
     @Test
-    void lostDirectWriteBlocksItsShardOnlyUntilTheOwnerConfirmsOrIsReplaced() {
-        try (StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1024))) {
-            ShardGroupTopology topology = new ShardGroupTopology(engine, () -> 9, () -> nanos);
-            LostWriteFence fence = new LostWriteFence(() -> nanos);
-            Ticket lost = connect(member);
-            closing = new CompletableFuture<>();
-            lost.revoke();
-            fence.onRevoked(LEADER, lost, 0b01);
+    void unconfirmedRevocationDelaysNeitherTheOwnersSuccessorNorAnotherGroup() {
+        loseRequestToOwnLeader(/* isRelay= */ false);
 
-            assertThat(fence.blocksLeaderPath(0b11, topology)).isTrue();
-            assertThat(fence.blocksLeaderPath(0b10, topology)).isFalse();
-            topology.setLeader(2, new Server("m2", "localhost", new ClientPorts(1, 2), "other").withGroup(2));
-            assertThat(fence.blocksLeaderPath(0b01, topology)).isFalse();
-            topology.setLeader(2, LEADER);
-            assertThat(fence.blocksLeaderPath(0b01, topology)).isTrue();
-            closing.complete(null);
-            assertThat(fence.blocksLeaderPath(0b01, topology)).isFalse();
-        }
+        assertThat(ticket(member)).isCompleted();
+        assertThat(member.requestTicket(OWN_SUCCESSOR, 1, /* isRelay= */ false)).isCompleted();
+    }
+
+    @Test
+    void formerRelayReachesNoOtherGroupUntilItsLeaderHasConfirmedTheRelayedRevocations() {
+        loseRequestToOwnLeader(/* isRelay= */ true);
+
+        advanceSeconds(60);
+        assertThat(ticket(member)).isCompletedExceptionally();
+        isOwnLeaderReachable = true;
+        advanceSeconds(1);
+        assertThat(ticket(member)).isCompleted();
+
+        loseRequestToOwnLeader(/* isRelay= */ false);
+        assertThat(ticket(member)).isCompleted();
+    }
+
+    @Test
+    void formerRelayDoesNotWaitForALeaderThatWasReplaced() {
+        loseRequestToOwnLeader(/* isRelay= */ true);
+        member.leaderChanged(ShardGroupTopology.OWN, OWN_LEADER.name());
+        assertThat(ticket(member)).isCompletedExceptionally();
+
+        member.leaderChanged(ShardGroupTopology.OWN, OWN_SUCCESSOR.name());
+
+        assertThat(ticket(member)).isCompleted();
+    }
+
+    @Test
+    void formerRelayDoesNotWaitForALeaderThatHasRestarted() {
+        loseRequestToOwnLeader(/* isRelay= */ true);
+        member.keepOpen(OWN_LEADER);
+        assertThat(ticket(member)).isCompletedExceptionally();
+
+        member.keepOpen(new Server(OWN_LEADER.name(), OWN_LEADER.host(), OWN_LEADER.ports(), "restarted"));
+
+        assertThat(ticket(member)).isCompleted();
+    }
+
+    /** Revokes a ticket after {@link #OWN_LEADER} has become unreachable. All other leaders confirm each heartbeat. */
+    private void loseRequestToOwnLeader(boolean isRelay) {
+        member.setHttpTransport((leader, _) -> isOwnLeaderReachable || !leader.equals(OWN_LEADER)
+                ? CompletableFuture.completedFuture(1L)
+                : CompletableFuture.failedFuture(new IOException("timeout")));
+        Ticket lost = member.requestTicket(OWN_LEADER, 1, isRelay).resultNow();
+        isOwnLeaderReachable = false;
+        lost.revoke();
     }
 
     @Test
@@ -236,7 +270,7 @@ class MemberSessionTest {
     void sameMemberNameInDifferentShardGroupsGetsSeparateSessions() {
         connect(member);
 
-        start("n1").requestTicket(LEADER, 3).join();
+        start("n1").requestTicket(LEADER, 3, /* isRelay= */ false).join();
 
         assertThat(closed).isEmpty();
     }
@@ -284,7 +318,7 @@ class MemberSessionTest {
     void nodeRefusesToForwardRequestsToALeaderThatAssignsNoEpoch() {
         member.setHttpTransport((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
-        assertThat(member.requestTicket(LEADER, 1)).isCompletedExceptionally();
+        assertThat(ticket(member)).isCompletedExceptionally();
     }
 
     @Test
@@ -293,7 +327,7 @@ class MemberSessionTest {
         partitioned = true;
         lost.revoke();
 
-        assertThat(member.requestTicket(LEADER, 1)).isCompletedExceptionally();
+        assertThat(ticket(member)).isCompletedExceptionally();
     }
 
     @Test
