@@ -167,6 +167,30 @@ class DirectRouteClusterTest {
                 .isEqualTo(1);
     }
 
+    @Test
+    void webSocketOfAFormerRelayRelaysUntilItsSubscriptionEnds() throws Exception {
+        String follower = follower();
+        near.call(follower, "queue.create", "{'queue':'{far}relayed'}");
+        ShardGroupTopology topology = near.node(follower).groups();
+        JsonWebSocketClient socket;
+        topology.setRelayRequired(true);
+        try {
+            socket = near.socketAfter(
+                    follower, "/ws", "queue.subscribe", "{'queue':'{far}relayed','subscription':'relayed'}");
+        } finally {
+            topology.setRelayRequired(false);
+        }
+        long byLeader = forwardedBy(near.leader());
+
+        succeeded(socket.ask("kv.set", "{'key':'{far}relayed','value':'1'}"));
+        assertThat(forwardedBy(near.leader())).isEqualTo(byLeader + 1);
+
+        succeeded(socket.ask("subscription.close", "{'subscription':'relayed'}"));
+        byLeader = forwardedBy(near.leader());
+        succeeded(socket.ask("kv.set", "{'key':'{far}relayed','value':'2'}"));
+        assertThat(forwardedBy(near.leader())).isEqualTo(byLeader);
+    }
+
     /** Returns how many WebSocket requests a member has sent to a leader. */
     private static long forwardedBy(String member) {
         return near.tracker(member).links().counter(MemberLinks.Event.FORWARDED).sum();

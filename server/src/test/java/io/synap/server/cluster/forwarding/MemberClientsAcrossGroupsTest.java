@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The clients of three members use a shard of another group, through their leader. */
+/** The clients of three members use a shard of another group. */
 @Tag("nightly")
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MemberClientsAcrossGroupsTest {
@@ -44,6 +44,7 @@ class MemberClientsAcrossGroupsTest {
     @AfterEach
     void closeClients() throws Exception {
         cluster.closeClients();
+        ThreeVoterCluster.VOTERS.forEach(member -> cluster.node(member).groups().setRelayRequired(false));
     }
 
     @AfterAll
@@ -78,12 +79,12 @@ class MemberClientsAcrossGroupsTest {
     void noOpWriteWithALostReplyFailsRatherThanBeingRetriedOutOfOrder() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
-        // Even a null client_id keeps the writes on the way through the leader, which has the proxy.
-        JsonWebSocketClient socket = cluster.socketAfter(
-                follower, "/ws?leader_lost=reply", "kv.del", "{'key':'{far}lock','client_id':null}");
+        // A relay sends the writes through its leader, which has the proxy.
+        cluster.node(follower).groups().setRelayRequired(true);
+        JsonWebSocketClient socket =
+                cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.del", "{'key':'{far}lock'}");
         proxy.stall(FaultProxy.From.SERVER);
-        String rest =
-                ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','client_id':null,'value':'mine'}}";
+        String rest = ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','value':'mine'}}";
         socket.sendMessage("{'command':'limit.take','attempt':1,'number':1"
                 + rest.replace("'value':'mine'", "'rate':1,'quantity':5"));
         socket.sendMessage("{'command':'kv.set','attempt':1,'number':2" + rest);

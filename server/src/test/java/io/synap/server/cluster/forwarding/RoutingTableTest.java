@@ -135,7 +135,11 @@ final class RoutingTableTest {
         Map<String, Boolean> hasNameByRoute = new TreeMap<>();
         for (CommandSpec command : CommandCatalogue.ALL) {
             List<ResourceArgument> names = CommandShards.nameArguments(command);
-            if (names.size() == 1 && hasOneName(command) && !destinations(command).isEmpty()) {
+            // The routes of consumer groups go to the follower's own leader.
+            if (names.size() == 1
+                    && hasOneName(command)
+                    && command.family() != CommandFamily.GROUP
+                    && !destinations(command).isEmpty()) {
                 command.routes().stream()
                         .filter(route -> !route.pathVariableNames().isEmpty())
                         .forEach(route -> hasNameByRoute.put(
