@@ -46,6 +46,7 @@ final class DirectRouteWindows {
     private final SimulatedNode follower;
     private final WindowClient client;
     private final String key;
+    private final String scores;
 
     DirectRouteWindows(Window window) throws MissedException {
         this.window = window;
@@ -54,24 +55,26 @@ final class DirectRouteWindows {
         follower = window.peers(ownLeader).getFirst();
         client = window.connect(follower, Transport.WEBSOCKET);
         key = window.key("direct");
+        scores = key + "-scores";
         // These open both links.
         window.call(client, "SET " + key + " 0");
-        window.call(client, appendThroughLeader(0));
+        window.call(client, unionThroughLeader(scores, scores));
     }
 
     /** A direct write is late, and the next request of its pipeline goes through the follower's own leader. */
     void delayDirectWrite() throws Exception {
-        checkOrder(owner, appendDirectly(1), appendThroughLeader(2));
+        checkOrder(owner, "ZINCRBY " + scores + " 1 member", unionThroughLeader(scores, scores), 20);
         window.rules.count(SafetyRule.UNKNOWN_SHARDS_AWAIT_EARLIER_REQUEST);
     }
 
     /** A write to the follower's own leader is late, and the next request of its pipeline has a direct route. */
     void delayWriteToLeader() throws Exception {
-        checkOrder(ownLeader, appendThroughLeader(1), appendDirectly(2));
+        checkOrder(ownLeader, unionThroughLeader(scores, scores), "ZINCRBY " + scores + " 1 member", 11);
         window.rules.count(SafetyRule.REQUEST_AWAITS_UNKNOWN_SHARDS);
     }
 
-    private void checkOrder(SimulatedNode firstReceiver, String first, String second) throws Exception {
+    private void checkOrder(SimulatedNode firstReceiver, String first, String second, int score) throws Exception {
+        window.call(client, "ZADD " + scores + " 1 member");
         Interception write = withhold(firstReceiver, Interception.containing(key));
         client.send(first);
         window.await("the first write", write::hasMatched);
@@ -80,7 +83,7 @@ final class DirectRouteWindows {
         write.close();
         window.require("a successful first write", client.receive().succeeded());
         window.require("a successful second write", client.receive().succeeded());
-        window.expect("GET " + key, "0012", "a follower has reordered a pipeline");
+        window.expect("ZCOUNT " + scores + " " + score + " " + score, "1", "a follower has reordered a pipeline");
     }
 
     /** An idempotent write is late, and the follower can neither revoke its ticket nor open another link to the owner. */
@@ -118,7 +121,7 @@ final class DirectRouteWindows {
 
     /** A write is lost on its way to the follower's own leader, and arrives there after a direct write to its key. */
     void loseWriteToLeader() throws Exception {
-        LostWrite lost = loseWrite(ownLeader, throughLeader("kv.set", 1));
+        LostWrite lost = loseWrite(ownLeader, unionThroughLeader(key, scores));
         window.call(lost.writer, "SET " + key + " 2");
         deliverLate(lost, "the follower's leader has forwarded a lost write after a later one");
         window.rules.count(SafetyRule.OWN_LEADER_RETURNS_LATE_WRITE);
@@ -175,16 +178,19 @@ final class DirectRouteWindows {
 
     /** Returns whether the second write has waited for the revocation. */
     private boolean overwrite(LostWrite lost, String violation) throws InterruptedException, MissedException {
-        String second = window.random.oneOf(
-                List.of("SET " + key + " 2", "SET " + key + " 2 KEEPTTL", throughLeader("kv.set", 2)));
-        CompletableFuture<Reply> reply = window.start(lost.writer, second);
+        // The union of an empty set deletes the key.
+        boolean deletes = window.random.chance(0.5);
+        CompletableFuture<Reply> reply =
+                window.start(lost.writer, deletes ? unionThroughLeader(key, scores) : "SET " + key + " 2");
         Thread.sleep(REPEAT_TIME);
         boolean hasWaited = !reply.isDone();
         if (hasWaited) {
             lost.repair.run();
         }
         window.require("the second write", reply.join().succeeded());
-        deliverLate(lost, violation);
+        lost.write.close();
+        window.awaitEffects();
+        window.expect((deletes ? "EXISTS " : "GET ") + key, deletes ? "0" : "2", violation);
         return hasWaited;
     }
 
@@ -238,7 +244,7 @@ final class DirectRouteWindows {
         String ownKey = keyOfOwnGroup();
         Interception write = withhold(owner, Interception.containing(key));
         List<String> pipeline = List.of(
-                appendDirectly(1),
+                "SET " + key + " 1",
                 "'command':'kv.mset','payload':{'pairs':{'" + key + "':'2'}}",
                 "'command':'kv.mget','payload':{'keys':['" + ownKey + "']}",
                 "SET " + ownKey + " 1",
@@ -313,16 +319,9 @@ final class DirectRouteWindows {
         return window.inject(window.network.withhold(follower.host(), receiver.host(), payloads));
     }
 
-    private String appendDirectly(int digit) {
-        return "'command':'kv.append','payload':{'key':'" + key + "','value':'" + digit + "'}";
-    }
-
-    private String appendThroughLeader(int digit) {
-        return throughLeader("kv.append", digit);
-    }
-
-    /** Only the follower's leader knows whether a write with a {@code client_id} belongs to a transaction. */
-    private String throughLeader(String command, int value) {
-        return "'command':'" + command + "','payload':{'client_id':'none','key':'" + key + "','value':'" + value + "'}";
+    /** Stores the scores of a set, multiplied by 10. A follower cannot tell the keys if an option is in base64. */
+    private static String unionThroughLeader(String target, String source) {
+        return "'command':'redis.call','payload':{'args':['ZUNIONSTORE','" + target + "','1','" + source
+                + "','WEIGHTS',{'base64':'MTA='}]}";
     }
 }
