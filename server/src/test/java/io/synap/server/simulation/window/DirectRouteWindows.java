@@ -322,6 +322,6 @@ final class DirectRouteWindows {
     /** Stores the scores of a set, multiplied by 10. A follower cannot tell the keys if an option is in base64. */
     private static String unionThroughLeader(String target, String source) {
         return "'command':'redis.call','payload':{'args':['ZUNIONSTORE','" + target + "','1','" + source
-                + "','WEIGHTS',{'base64':'MTA='}]}";
+                + "','WEIGHTS',{'encoding':'base64','value_base64':'MTA='}]}";
     }
 }
