@@ -288,9 +288,14 @@ public final class LeaderRouter {
      * @param retry runs in a later event loop iteration if the leader does not confirm the session
      */
     public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
+        acquireTicket(leader, LeaderForwardingPolicy.isRelay(node), onSuccess, retry);
+    }
+
+    /** Acquires the ticket for a connection that decides by itself whether it relays. */
+    public void acquireTicket(Server leader, boolean isRelay, Consumer<Ticket> onSuccess, Runnable retry) {
         CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
                 .sessionClient()
-                .requestTicket(leader, node.groups().ownGroup(), LeaderForwardingPolicy.isRelay(node));
+                .requestTicket(leader, node.groups().ownGroup(), isRelay);
         if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
             onSuccess.accept(ticket.resultNow());
             return;

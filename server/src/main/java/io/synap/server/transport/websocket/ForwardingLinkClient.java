@@ -110,7 +110,8 @@ final class ForwardingLinkClient {
      */
     void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
         unconfirmedPathSubscription = subscription;
-        router.acquireTicket(leader, issued -> openSocket(leader, issued, subscription), () -> onUnreachable(0));
+        router.acquireTicket(
+                leader, forwarder.isRelay(), issued -> openSocket(leader, issued, subscription), () -> onUnreachable(0));
     }
 
     private void openSocket(Server leader, Ticket issued, @Nullable ForwardedPathSubscription subscription) {

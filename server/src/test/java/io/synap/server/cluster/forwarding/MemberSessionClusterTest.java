@@ -312,10 +312,10 @@ class MemberSessionClusterTest {
             assertLatePauseHasNoEffect(
                     socketThrough(follower, followerProxy, "{'key':'far','value':'1'}"), followerProxy, direct);
 
-            // A write with a client_id, even a null one, goes through the follower's own leader.
-            String indirect = "{'queue':'{far}mail','client_id':null}";
-            JsonWebSocketClient socket =
-                    socketThrough(leader.name(), leaderProxy, "{'key':'far','value':'1','client_id':null}");
+            // The writes of a relay go through its own leader.
+            cluster.node(follower).groups().setRelayRequired(true);
+            String indirect = "{'queue':'{far}mail'}";
+            JsonWebSocketClient socket = socketThrough(leader.name(), leaderProxy, "{'key':'far','value':'1'}");
             assertLatePauseHasNoEffect(socket, leaderProxy, indirect);
 
             LongAdder forwarded = cluster.tracker(leader.name()).links().counter(Event.FORWARDED);
