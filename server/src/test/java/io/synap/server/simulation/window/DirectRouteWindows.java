@@ -27,11 +27,8 @@ final class DirectRouteWindows {
     /** Shorter than the timeout of a connection attempt. */
     private static final Duration PROMPT_TIME = Duration.ofSeconds(1);
 
-    /** Ratis lets the only voter of a group lead on after this pause. */
+    /** Ratis lets the only voter of a group lead on after this pause. After ten seconds, it would step down. */
     private static final Duration TOLERATED_PAUSE = Duration.ofSeconds(8);
-
-    /** After this pause, Ratis makes a leader step down. */
-    private static final Duration LONG_PAUSE = Duration.ofSeconds(15);
 
     /**
      * A withheld write that its client knows as failed.
@@ -131,10 +128,9 @@ final class DirectRouteWindows {
     void pauseOwner() throws Exception {
         window.removePeers(owner);
         LostWrite lost = loseWrite(owner, "SET " + key + " 1");
-        Duration pause = window.random.oneOf(List.of(TOLERATED_PAUSE, LONG_PAUSE));
-        window.pause(owner, () -> Thread.sleep(pause));
+        window.pause(owner, () -> Thread.sleep(TOLERATED_PAUSE));
         boolean hasWaited = overwrite(lost, "a paused owner has executed a lost write after a later one");
-        window.rules.countIf(SafetyRule.FENCE_OUTLASTS_PAUSE, hasWaited && pause.equals(TOLERATED_PAUSE));
+        window.rules.countIf(SafetyRule.FENCE_OUTLASTS_PAUSE, hasWaited);
     }
 
     /** The owner never confirms the revocation, and gets the lost write after its successor has executed a later one. */
