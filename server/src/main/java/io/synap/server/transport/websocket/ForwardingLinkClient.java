@@ -111,7 +111,10 @@ final class ForwardingLinkClient {
     void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
         unconfirmedPathSubscription = subscription;
         router.acquireTicket(
-                leader, forwarder.isRelay(), issued -> openSocket(leader, issued, subscription), () -> onUnreachable(0));
+                leader,
+                forwarder.isRelay(),
+                issued -> openSocket(leader, issued, subscription),
+                () -> onUnreachable(0));
     }
 
     private void openSocket(Server leader, Ticket issued, @Nullable ForwardedPathSubscription subscription) {
