@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import io.synap.logs.parse.EntryStartGuesser.Guess;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,10 +9,20 @@ import java.util.function.Consumer;
 
 /**
  * Groups the lines of one source into batches that end between entries, because {@link LogStreamParser} holds no line back
- * for the next batch. Only an entry that exceeds a whole batch is split. Confined to one thread at a time.
+ * for the next batch. Confined to one thread at a time.
  *
- * <p>A cheap guess follows every line, so that it knows where a long stack trace began. The parser itself confirms the end of
- * a batch on the last few lines, because only it knows every format.
+ * <p>{@link EntryStartGuesser} follows the lines, so that the start of a long stack trace is known. The pending lines are in one
+ * of three states when a line arrives:
+ *
+ * <ul>
+ *   <li><b>Filling:</b> the batch does not end.
+ *   <li><b>Nearly full:</b> the batch ends if the line starts an entry. The parser confirms that guess, because only it knows
+ *       every format.
+ *   <li><b>Full:</b> the batch ends in any case. An unfinished entry moves to the next batch, and is split only if it fills one.
+ * </ul>
+ *
+ * <p>Lines keep their order, and are never added to a full batch. So a batch has at most {@link #LINES_MAX} lines, and exceeds
+ * {@link #CHARS_MAX} only by its last line. The sink never receives an empty batch.
  */
 public final class LogLineBatcher {
     /** The most lines per batch. Each line can change a pattern, and all changed patterns must fit in one command. */
@@ -23,95 +34,135 @@ public final class LogLineBatcher {
     /** The fill ratio from which a batch ends at the next entry. */
     private static final double NEARLY_FULL = 0.6;
 
-    private static final int CONFIRMED_LINES = 12;
-
-    /** Docker's JSON begins with the program's line. */
-    private static final String DOCKER_START = "{\"log\":\"";
-
-    /** How a line relates to the one before it. */
-    private enum Guess {
-        CONTINUES,
-        /** It has no header, so it may be part of the message before it. */
-        MAY_CONTINUE,
-        STARTS
-    }
+    /** The number of pending lines that the parser reads to confirm a guess. */
+    private static final int CONTEXT_LINES = 12;
 
     private final LogFormats formats;
     private final Consumer<List<RawLogLine>> sink;
-    private final ContainerLineUnwrapper unwrapper = new ContainerLineUnwrapper(new TimestampParser());
-    private final MultilineDetector multilineDetector = new MultilineDetector();
-    private final PrefixedTraceDetector prefixedTraces = new PrefixedTraceDetector();
-    private final List<RawLogLine> lines = new ArrayList<>();
-    private long chars;
-    /** The index of the last line that starts an entry; 0 if only the first one can. */
-    private int lastStart;
-    /** The same for a line that may start an entry. */
-    private int lastPossibleStart;
+    private final EntryStartGuesser guesser;
 
-    private int linesSinceHeader = LINES_MAX;
+    private final List<RawLogLine> pending = new ArrayList<>();
+    /** The sum of {@link #countChars} over the pending lines. */
+    private long pendingChars;
+    /** The index of the last pending line that starts an entry; 0 if no line after the first does. */
+    private int lastStart;
+    /** The same for a line that starts or may start an entry, so it is never less than {@link #lastStart}. */
+    private int lastPossibleStart;
 
     /** @param sink receives each complete batch, which it may keep */
     public LogLineBatcher(LogFormats formats, Consumer<List<RawLogLine>> sink) {
         this.formats = formats;
         this.sink = sink;
+        guesser = new EntryStartGuesser(formats);
     }
 
     /** Adds a line, after passing on the batches that end before it. A long line is split into parts. */
     public void add(RawLogLine line) {
-        String text = line.text();
-        if (text.length() <= LogLineReader.LINE_BYTES_MAX) {
-            // A reader's last part is empty if only the carriage return was left for it.
-            if (!text.isEmpty() || !line.isRest()) {
-                addPart(line);
-            }
-            return;
+        // A reader's last part is empty if only the carriage return was left for it.
+        boolean isEmptyPart = line.text().isEmpty() && line.isRest();
+        if (line.text().length() > LogLineReader.LINE_BYTES_MAX) {
+            splitAndAppend(line);
+        } else if (!isEmptyPart) {
+            append(line);
         }
-        RawLogLine part = line;
-        for (int from = 0, to; from < text.length(); from = to) {
-            to = Math.min(text.length(), from + LogLineReader.LINE_BYTES_MAX);
-            to -= to < text.length() && Character.isHighSurrogate(text.charAt(to - 1)) ? 1 : 0;
-            part = from == 0 ? line.withText(text.substring(0, to)) : part.rest(text.substring(from, to));
-            addPart(part);
-        }
-    }
-
-    private void addPart(RawLogLine line) {
-        Guess guess = line.whole() ? Guess.STARTS : guess(line.text());
-        if (guess == Guess.STARTS && fillRatio() >= NEARLY_FULL && !line.whole() && !parserStartsEntryAt(line)) {
-            guess = Guess.CONTINUES;
-        }
-        lastStart = guess == Guess.STARTS ? lines.size() : lastStart;
-        lastPossibleStart = guess == Guess.CONTINUES ? lastPossibleStart : lines.size();
-        while (fillRatio() >= (guess == Guess.STARTS ? NEARLY_FULL : 1)) {
-            // An unfinished entry moves to the next batch, unless it fills this one.
-            sink.accept(take(lastStart > 0 ? lastStart : lastPossibleStart > 0 ? lastPossibleStart : lines.size()));
-        }
-        lines.add(line);
-        chars += countChars(line);
     }
 
     /** The number of lines that are in no complete batch yet. */
     public int pendingLines() {
-        return lines.size();
+        return pending.size();
     }
 
     /** Removes and returns the lines that are in no complete batch yet. */
     public List<RawLogLine> takePending() {
-        return take(lines.size());
+        return takeBefore(pending.size());
     }
 
-    private List<RawLogLine> take(int count) {
-        List<RawLogLine> batch = new ArrayList<>(lines.subList(0, count));
-        lines.subList(0, count).clear();
-        chars = 0;
-        lines.forEach(line -> chars += countChars(line));
+    private void splitAndAppend(RawLogLine line) {
+        String text = line.text();
+        RawLogLine part = line;
+        int start = 0;
+        while (start < text.length()) {
+            String partText = text.substring(start, partEnd(text, start));
+            part = start == 0 ? line.withText(partText) : part.rest(partText);
+            append(part);
+            start += partText.length();
+        }
+    }
+
+    /** Returns the end of the longest part that fits in a line and splits no surrogate pair. */
+    private static int partEnd(String text, int start) {
+        int end = Math.min(text.length(), start + LogLineReader.LINE_BYTES_MAX);
+        return end < text.length() && Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end;
+    }
+
+    private void append(RawLogLine line) {
+        Guess guess = classify(line);
+        if (guess == Guess.STARTS) {
+            lastStart = pending.size();
+        }
+        if (guess != Guess.CONTINUES) {
+            lastPossibleStart = pending.size();
+        }
+        if (guess == Guess.STARTS && isNearlyFull()) {
+            sink.accept(takePending());
+        }
+        // The unfinished entry that remains can fill the next batch too.
+        while (isFull()) {
+            sink.accept(takeBefore(fullBatchEnd()));
+        }
+        pending.add(line);
+        pendingChars += countChars(line);
+    }
+
+    /** Returns the guess for a line. Parsing is expensive, so the parser checks only a start that would end the batch. */
+    private Guess classify(RawLogLine line) {
+        if (line.whole()) {
+            return Guess.STARTS;
+        }
+        Guess guess = guesser.advance(line.text());
+        boolean wouldEndBatch = guess == Guess.STARTS && isNearlyFull();
+        return wouldEndBatch && !parserStartsEntryAt(line) ? Guess.CONTINUES : guess;
+    }
+
+    private boolean parserStartsEntryAt(RawLogLine line) {
+        int contextStart = Math.max(0, pending.size() - CONTEXT_LINES);
+        List<RawLogLine> lines = new ArrayList<>(pending.subList(contextStart, pending.size()));
+        lines.add(line);
+        try {
+            List<ParsedLogEntry> entries =
+                    new LogStreamParser("", formats).parse(lines, ZoneOffset.UTC, System.currentTimeMillis());
+            return entries.getLast().lines() == 1;
+        } catch (RuntimeException | StackOverflowError e) {
+            // The lines must still be stored. The parser fails again when it reads the batch, and that is reported.
+            return true;
+        }
+    }
+
+    /** Returns the index at which a full batch is least likely to split an entry. It is never 0. */
+    private int fullBatchEnd() {
+        if (lastStart > 0) {
+            return lastStart;
+        }
+        return lastPossibleStart > 0 ? lastPossibleStart : pending.size();
+    }
+
+    /** Removes and returns the pending lines before an index, which is at least {@link #lastStart}. */
+    private List<RawLogLine> takeBefore(int end) {
+        List<RawLogLine> batch = new ArrayList<>(pending.subList(0, end));
+        pending.subList(0, end).clear();
+        pendingChars = 0;
+        pending.forEach(line -> pendingChars += countChars(line));
         lastStart = 0;
-        lastPossibleStart = Math.max(0, lastPossibleStart - count);
+        lastPossibleStart = Math.max(0, lastPossibleStart - end);
         return batch;
     }
 
-    private double fillRatio() {
-        return Math.max((double) lines.size() / LINES_MAX, (double) chars / CHARS_MAX);
+    private boolean isNearlyFull() {
+        return pending.size() >= NEARLY_FULL * LINES_MAX || pendingChars >= NEARLY_FULL * CHARS_MAX;
+    }
+
+    private boolean isFull() {
+        return pending.size() >= LINES_MAX || pendingChars >= CHARS_MAX;
     }
 
     private static long countChars(RawLogLine line) {
@@ -120,51 +171,5 @@ public final class LogLineBatcher {
             count += (long) attribute.getKey().length() + attribute.getValue().length();
         }
         return count;
-    }
-
-    private Guess guess(String line) {
-        String text = unwrap(line);
-        boolean continues = prefixedTraces.advance(text) == PrefixedTraceDetector.Match.CONTINUES;
-        continues |= multilineDetector.advanceAndCheckContinuation(text);
-        if (continues || formats.mayContinue(text)) {
-            return Guess.CONTINUES;
-        }
-        boolean hasHeader = hasHeader(text);
-        // The message of an exception can have further lines, also in a log without headers.
-        linesSinceHeader =
-                hasHeader || MultilineDetector.isExceptionHeader(text) ? 0 : Math.min(LINES_MAX, linesSinceHeader + 1);
-        return hasHeader || linesSinceHeader == LINES_MAX ? Guess.STARTS : Guess.MAY_CONTINUE;
-    }
-
-    private String unwrap(String line) {
-        if (line.startsWith(DOCKER_START)) {
-            int end = Math.min(line.length(), CharScanner.quoteEnd(line, DOCKER_START.length()));
-            return CharScanner.firstLine(CharScanner.unescape(line, DOCKER_START.length(), end));
-        }
-        LogEntryBuilder builder = new LogEntryBuilder(line);
-        unwrapper.unwrap(builder);
-        return builder.message;
-    }
-
-    private static boolean hasHeader(String text) {
-        int start = text.startsWith("[") ? 1 : 0;
-        return LogPrefixLearner.hasTimeOfDayNearStart(text)
-                || text.startsWith("{\"")
-                || EpochTime.end(text, start) > 0
-                || LogEntryLevel.ofWord(text, start, CharScanner.lettersEnd(text, start)) != LogEntryLevel.UNKNOWN;
-    }
-
-    private boolean parserStartsEntryAt(RawLogLine line) {
-        List<RawLogLine> last =
-                new ArrayList<>(lines.subList(Math.max(0, lines.size() - CONFIRMED_LINES), lines.size()));
-        last.add(line);
-        try {
-            List<ParsedLogEntry> entries =
-                    new LogStreamParser("", formats).parse(last, ZoneOffset.UTC, System.currentTimeMillis());
-            return entries.getLast().lines() == 1;
-        } catch (RuntimeException | StackOverflowError e) {
-            // The lines must still be stored. The parser fails again when it reads the batch, and that is reported.
-            return true;
-        }
     }
 }
