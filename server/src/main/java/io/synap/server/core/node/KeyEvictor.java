@@ -50,6 +50,9 @@ final class KeyEvictor {
      */
     private static final int CATCH_UP_EVICTIONS_MAX = 500;
 
+    /** Other threads catch up at the same time, so the free memory is read again after this many evicted bytes. */
+    private static final int CATCH_UP_CHECK_BYTES = 64 << 10;
+
     private final DataNode node;
     private final DataMemoryBudget budget;
     private final RandomGenerator random;
@@ -115,10 +118,17 @@ final class KeyEvictor {
             int sparedLength,
             ShardAccessor access) {
         long freed = 0;
+        long freedAtNextCheck = neededBytes + CATCH_UP_CHECK_BYTES;
         int consecutiveFailures = 0;
         for (int attempts = 0;
                 freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX);
                 attempts++) {
+            if (freed >= freedAtNextCheck) {
+                if (Math.min(budget.freeBytes(), budget.freePageBytes(node.engine())) >= neededBytes) {
+                    return true;
+                }
+                freedAtNextCheck = freed + CATCH_UP_CHECK_BYTES;
+            }
             access.requireLogSpace();
             prepareSampling(policy, consecutiveFailures > 0, access.now());
             int lastDrawn = sample(sparedKey, sparedLength, access);
