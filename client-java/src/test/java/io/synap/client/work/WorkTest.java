@@ -95,7 +95,8 @@ final class WorkTest {
             IntStream.range(0, 500).forEach(source::submit);
             await().until(() -> settled.done.size() == 500);
             assertThat(most).hasValue(4);
-            assertThat(worker.figures()).isEqualTo(new WorkerFigures(500, 0, 0, 0, 0));
+            // An item is counted after it is settled.
+            await().until(() -> worker.figures().equals(new WorkerFigures(500, 0, 0, 0, 0)));
         }
         assertThat(settled.done).doesNotHaveDuplicates();
     }

@@ -167,7 +167,7 @@ final class GroupClientTest {
                     }
                 })) {
             until(() -> group.info().counts().acked() == 2000);
-            assertThat(worker.figures().handled()).isEqualTo(2000);
+            until(() -> worker.figures().handled() == 2000);
         }
         assertThat(handled).hasSize(2000);
         assertThat(twice).hasValue(0);
@@ -190,7 +190,7 @@ final class GroupClientTest {
                     }
                 })) {
             until(() -> group.info().counts().acked() == 2 && group.info().deadLetters() == 1);
-            assertThat(worker.figures().failed()).isEqualTo(2);
+            until(() -> worker.figures().failed() == 2);
         }
         assertThat(group.deadLetter(2).lastError().orElseThrow())
                 .contains("never; caused by java.lang.IllegalStateException: root");

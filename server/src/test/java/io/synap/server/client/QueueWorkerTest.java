@@ -87,7 +87,7 @@ final class QueueWorkerTest {
         try (Worker worker = worker("jobs").concurrency(8).handle(each -> handled.add(each.payload()))) {
             awaitDone("jobs");
             assertThat(worker.isRunning()).isTrue();
-            assertThat(worker.figures().handled()).isEqualTo(5_000);
+            until(() -> worker.figures().handled() == 5_000);
         }
         assertThat(handled).containsExactlyInAnyOrderElementsOf(payloads);
         QueueStats stats = queues.stats("jobs");
@@ -374,8 +374,8 @@ final class QueueWorkerTest {
             until(() -> started.size() == 1);
             started.remove().complete("done");
             awaitDone("async");
-            assertThat(worker.figures().handled()).isEqualTo(2);
-            assertThat(worker.figures().failed()).isEqualTo(1);
+            until(() -> worker.figures().handled() == 2);
+            until(() -> worker.figures().failed() == 1);
         }
     }
 

@@ -57,6 +57,13 @@ final class TracedClientTest {
         return find(name).orElseThrow();
     }
 
+    private List<String> publishSpanIds() {
+        return spans.getFinishedSpanItems().stream()
+                .filter(span -> span.getName().equals("queue.publish"))
+                .map(SpanData::getSpanId)
+                .toList();
+    }
+
     private void assertOneTrace(String publish, String process) {
         SpanData published = span(publish);
         SpanData processed = span(process);
@@ -82,15 +89,12 @@ final class TracedClientTest {
         client.queues().blocking().publish("mail", "two");
         try (Worker worker = client.queues().worker("mail").handleBatch(2, Duration.ofSeconds(30), batch -> {})) {
             assertThat(worker.isRunning()).isTrue();
-            List<String> published = spans.getFinishedSpanItems().stream()
-                    .filter(span -> span.getName().equals("queue.publish"))
-                    .map(SpanData::getSpanId)
-                    .toList();
-            assertThat(published).hasSize(2);
+            // A call can return before its span has ended.
+            Eventually.until(() -> publishSpanIds().size() == 2);
             assertThat(span("process mail").getLinks())
                     .extracting(LinkData::getSpanContext)
                     .extracting(context -> context.getSpanId())
-                    .containsExactlyElementsOf(published);
+                    .containsExactlyInAnyOrderElementsOf(publishSpanIds());
         }
     }
 
