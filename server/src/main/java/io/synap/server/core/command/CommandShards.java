@@ -136,7 +136,8 @@ public record CommandShards(long mask, boolean isExact) {
 
     /** Returns {@link #UNKNOWN} if a command can use shards that no argument names, and otherwise {@link #NONE}. */
     private static CommandShards ofUnnamed(CommandSpec command) {
-        boolean hasNames = command.keys().hasKeys() || !command.resourceArguments().isEmpty();
+        boolean hasNames =
+                command.keys().hasKeys() || !command.resourceArguments().isEmpty();
         boolean usesUnnamedShards = switch (command.family()) {
             case SCRIPT, TOPIC, GROUP, JOB -> true;
             case PUBSUB, CONNECTION -> false;

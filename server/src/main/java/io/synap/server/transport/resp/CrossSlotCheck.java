@@ -51,11 +51,14 @@ public final class CrossSlotCheck {
 
     /** Returns the slot of a command's keys, or {@link #NONE} or {@link #SEVERAL}. */
     public static int slotOf(RespCommandEntry command, RespArguments arguments) {
-        return (int) command.spec().keys().fold(
-                arguments,
-                0,
-                NONE,
-                (slot, words, key) -> merge((int) slot, HashSlots.slotOf(words.address(key), words.length(key))));
+        return (int) command.spec()
+                .keys()
+                .fold(
+                        arguments,
+                        0,
+                        NONE,
+                        (slot, words, key) ->
+                                merge((int) slot, HashSlots.slotOf(words.address(key), words.length(key))));
     }
 
     /** Returns the slot of the union of two key sets, given the slot of each set. */

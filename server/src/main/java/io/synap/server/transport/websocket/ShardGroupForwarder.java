@@ -223,7 +223,9 @@ final class ShardGroupForwarder {
         if (clientDisconnected && (request.call.mayWait() || request.call.subscriptionName() != null)) {
             // The client has disconnected, so nobody would receive the deliveries.
             requests.subscriptions().ended(request.call.requestNumber());
-            requests.removeAndDiscardReadFence(request.call.requestNumber()).call.abandon();
+            requests.removeAndDiscardReadFence(request.call.requestNumber())
+                    .call
+                    .abandon();
         } else if (request.call.cancelTargetNumber != 0) {
             routeCancel(request, now);
         } else if (request.call.awaitsEarlierRequests()) {

@@ -42,8 +42,8 @@ class HttpHopsTest {
     private static final String RETURN = "x-synap-member-return";
 
     /** A sample of {@code http_requests_total}, other than that of the metrics page itself. */
-    private static final Pattern RESPONSES = Pattern.compile(
-            "http_requests_total\\{[^\\n]*path=\"/(?:api/|mcp)[^\\n]*status=\"(\\d+)\"[^\\n]*} (\\d+)");
+    private static final Pattern RESPONSES =
+            Pattern.compile("http_requests_total\\{[^\\n]*path=\"/(?:api/|mcp)[^\\n]*status=\"(\\d+)\"[^\\n]*} (\\d+)");
 
     private static ThreeVoterCluster cluster;
     private static TestServer owner;
@@ -151,8 +151,7 @@ class HttpHopsTest {
                 .header(RETURN, "true")
                 .post("ERROR no card\n");
         // The owner starts the log service after the migration.
-        Eventually.untilAskingRarely(
-                () -> send("GET", "/projects/shop", "").statusCode() == 200);
+        Eventually.untilAskingRarely(() -> send("GET", "/projects/shop", "").statusCode() == 200);
         Map<String, Long> before = responseCounts();
 
         assertThat(http.send(upload).statusCode()).isEqualTo(201);
@@ -162,9 +161,11 @@ class HttpHopsTest {
 
     @Test
     void receiverForwardsForAMemberThatAsksForNoReturnUntilTheHopLimit() throws Exception {
-        assertThat(http.send(fromMember().header("x-synap-groups-passed", "+++")).body())
+        assertThat(http.send(fromMember().header("x-synap-groups-passed", "+++"))
+                        .body())
                 .contains("KEY_NOT_FOUND");
-        assertThat(http.send(fromMember().header("x-synap-groups-passed", "++++")).body())
+        assertThat(http.send(fromMember().header("x-synap-groups-passed", "++++"))
+                        .body())
                 .contains("MOVED");
 
         HttpResponse<String> returned = http.send(fromMember().header(RETURN, "true"));

@@ -268,8 +268,8 @@ final class DirectRouteWindows {
         window.onHeal(window.network.block(follower.host(), owner.host(), port -> port == Ports.HTTP));
         read.resetSender();
         if (!reply.join().hasCode(code -> code == ErrorCode.NO_LEADER || code == ErrorCode.LEADER_LOST)) {
-            throw new AssertionError(
-                    "a read at an unreachable owner has ended with " + reply.join().text());
+            throw new AssertionError("a read at an unreachable owner has ended with "
+                    + reply.join().text());
         }
         expectPromptly(reader, "SET " + ownKey + " 1", "an unreachable owner has delayed a write to another group");
         window.heal();

@@ -318,7 +318,8 @@ final class Window {
     /** Makes a leader the only voter of its group. The other members join it with empty disks when the window heals. */
     void removePeers(SimulatedNode leader) throws MissedException {
         for (SimulatedNode peer : peers(leader)) {
-            peer.tolerateFailures(failure -> String.valueOf(failure.getMessage()).contains("was removed from the"));
+            peer.tolerateFailures(
+                    failure -> String.valueOf(failure.getMessage()).contains("was removed from the"));
             require("the removal of " + peer, deployment.admin().post(leader, "remove", "{'node':'" + peer + "'}"));
             crash(peer, /* powerCut= */ true);
             peer.disk().wipe();

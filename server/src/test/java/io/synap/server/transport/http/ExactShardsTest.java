@@ -78,7 +78,10 @@ final class ExactShardsTest {
             ObjectNode transaction = JsonNodeFactory.instance.objectNode();
             transaction.putArray("commands").add(envelope(call));
             // The later samples need the effect of a command that cannot be a step.
-            if (check(new Call("transaction.run", transaction)).path("code").asText().equals("NOT_SUPPORTED")) {
+            if (check(new Call("transaction.run", transaction))
+                    .path("code")
+                    .asText()
+                    .equals("NOT_SUPPORTED")) {
                 var _ = send(call);
             }
         }
