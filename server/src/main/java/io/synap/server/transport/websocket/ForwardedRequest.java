@@ -109,9 +109,15 @@ final class ForwardedRequest {
         return isSequential() ? possibleShards() : shards;
     }
 
-    /** Returns whether the request waits for long polls. One for several groups does not, because each can always have one. */
+    /**
+     * Returns whether the request waits for the long polls on other links. One for several groups does not, because each
+     * group can always have one. One that this group's leader will return does not either, because it then follows them.
+     */
     boolean awaitsLongPolls(ShardGroupTopology topology) {
-        return isExact && shards != 0 && topology.isInOneGroup(shards);
+        return isExact
+                && shards != 0
+                && topology.isInOneGroup(shards)
+                && (!isForLeader() || topology.owner(Long.numberOfTrailingZeros(shards)) == topology.ownGroup());
     }
 
     /**

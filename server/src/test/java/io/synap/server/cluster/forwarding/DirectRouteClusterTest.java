@@ -168,6 +168,20 @@ class DirectRouteClusterTest {
     }
 
     @Test
+    void requestThatVisitsTheOwnLeaderDoesNotWaitForALongPollOfItsShard() throws Exception {
+        String follower = follower();
+        JsonWebSocketClient socket = limitedSocket(follower);
+        long byFollower = forwardedBy(follower);
+        socket.send("list.blpop", "{'keys':['{far}polled'],'wait_ms':5000}");
+        Eventually.until(() -> forwardedBy(follower) > byFollower);
+
+        socket.send("redis.call", "{'args':['RPUSH','{far}polled','awaited']}");
+
+        assertThat(List.of(succeeded(socket.next()), succeeded(socket.next())))
+                .anyMatch(payload -> payload.toString().contains("awaited"));
+    }
+
+    @Test
     void webSocketOfAFormerRelayRelaysUntilItsSubscriptionEnds() throws Exception {
         String follower = follower();
         near.call(follower, "queue.create", "{'queue':'{far}relayed'}");
