@@ -185,7 +185,7 @@ public final class LeaderRouter {
         if (leader != null) {
             leaderTracker.sessionClient().keepOpen(leader);
         }
-        leaderTracker.sessionClient().tick();
+        leaderTracker.sessionClient().tick(owner -> node.groups().shardsLedBy(owner) != 0);
         leaderTracker.sessionTable().expire();
     }
 
@@ -291,7 +291,7 @@ public final class LeaderRouter {
         acquireTicket(leader, LeaderForwardingPolicy.isRelay(node), onSuccess, retry);
     }
 
-    /** Acquires the ticket for a connection that decides by itself whether it relays. */
+    /** Acquires the ticket for a connection or a request that decides by itself whether it is relayed. */
     public void acquireTicket(Server leader, boolean isRelay, Consumer<Ticket> onSuccess, Runnable retry) {
         CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
                 .sessionClient()

@@ -12,6 +12,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandSpec.ResourceArgument;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
@@ -20,6 +21,7 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespWords;
 import io.synap.protocol.wire.TransactionSteps;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonArgumentParser;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;
@@ -88,6 +90,19 @@ public record CommandShards(long mask, boolean isExact) {
     /** Returns the mask of one key, queue, room or exclusive group. */
     public static long maskOf(byte[] name) {
         return 1L << HashSlots.shardOf(name);
+    }
+
+    /**
+     * Returns those of these shards that a follower's own leader may write without returning the request. That leader
+     * forwards a relayed request, and it sends RPCs for a command that spans groups.
+     */
+    public long writtenThroughLeader(CommandSpec command, boolean isRelayed, ShardGroupTopology topology) {
+        boolean mayWrite =
+                command.mayWrite() || command.permission() != Permission.READ || CARRIERS.contains(command.name());
+        boolean spansGroups = mask == 0
+                ? command.writes() && command.has(CommandTrait.ON_ALL_NAMES)
+                : !topology.isInOneGroup(mask);
+        return mayWrite && (isRelayed || spansGroups) ? possibleShards() : 0;
     }
 
     /** Whether a payload can tell more about the shards of this command than its descriptor does. */

@@ -234,6 +234,22 @@ public final class LeaderForwardingPolicy {
     }
 
     /**
+     * Returns the shards on which a write that this node has lost can still start. A later write to them waits until
+     * their owner has confirmed the revocation. Its ticket ensures that, unless it {@linkplain
+     * CommandShards#writtenThroughLeader goes through the own leader}.
+     */
+    public static long unfencedShards(DataNode node) {
+        LeaderTracker leaderTracker = node.leaderTracker();
+        long shards = 0;
+        if (leaderTracker != null) {
+            for (LeaderTracker.Server owner : leaderTracker.sessionClient().unconfirmedOwners()) {
+                shards |= node.groups().shardsLedBy(owner);
+            }
+        }
+        return shards;
+    }
+
+    /**
      * Decides whether a request that a lost leader may have executed is sent to the next leader. If not, the
      * transport must tell the client that the outcome is unknown.
      *

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -85,10 +87,25 @@ public final class CommandScatter {
             }
             // The parts bypass the connection's forwarding links, so they must not run beside its other requests.
             executor.access().requireNoEarlierRequests(shards);
+            suspendUntilFenced(shards);
             SplitCommand command = new SplitCommand(client, executor.currentReply(), route, call.payload());
             call.holdLaterCommands();
             call.await(command.start(node.groups()), result -> RemoteCommandClient.write(call.out(), result));
         }
+    }
+
+    /** The RPCs of a split write need no ticket, so it waits here until the writes that this node has lost are fenced. */
+    private void suspendUntilFenced(long shards) {
+        PendingReply reply = executor.currentReply();
+        if (!reply.writes() || (shards & LeaderForwardingPolicy.unfencedShards(node)) == 0) {
+            return;
+        }
+        if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - reply.startNanos())
+                > LeaderTracker.LEADER_WAIT_MILLIS_MAX) {
+            throw new SynapException(ErrorCode.NO_LEADER);
+        }
+        Executor afterDelay = node.scheduler().delayedExecutor("synap-split-fence", RETRY_DELAY);
+        throw executor.prepareSuspension(CompletableFuture.runAsync(() -> {}, afterDelay));
     }
 
     private void sum(CommandCall call, String route, CommandHandler handler) {

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * the shard's owner, so the next write waits for that owner however long it is paused. A new leader or a new owner of
  * the shard needs no confirmation, because the former one returns a late request. The exception is a <em>relay</em>,
  * which reaches all shards through its own leader: until that leader has confirmed the revocations of relayed tickets,
- * or has a successor, no ticket is issued for another group.
+ * or has a successor, no ticket is issued for another group. In the other direction, a write that the own leader would
+ * pass on waits for the {@link #unconfirmedOwners}.
  *
  * <p>After a failed heartbeat, no ticket is issued until one succeeds. The waiting requests thus share the heartbeats'
  * connection attempts to an unreachable leader, and those back off.
@@ -109,6 +111,9 @@ public final class MemberSessionClient {
     private final LongSupplier nanoClock;
     private final LongSupplier random;
 
+    /** It is written under this object's lock, and read without it. */
+    private volatile List<Server> unconfirmedOwners = List.of();
+
     // Guarded by this.
 
     /** The sessions by the leader's token, which identifies its process. */
@@ -158,7 +163,7 @@ public final class MemberSessionClient {
      * this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
-     * @param isRelay whether this node sends the requests for all groups to its own leader
+     * @param isRelay whether this node's own leader may forward the ticket's writes to other groups
      */
     public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRelay) {
         boolean isOwnLeader = leader.group() == ShardGroupTopology.OWN;
@@ -208,9 +213,26 @@ public final class MemberSessionClient {
         return session;
     }
 
-    /** Sends the heartbeats that are due, and lets idle sessions expire. It must be called several times a second. */
-    public synchronized void tick() {
-        sessions.values().removeIf(Session::updateAndCheckIdle);
+    /** Returns the leaders of other groups that have not confirmed a revocation, and so can still start a lost write. */
+    public List<Server> unconfirmedOwners() {
+        return unconfirmedOwners;
+    }
+
+    private void updateUnconfirmedOwners() {
+        unconfirmedOwners = sessions.values().stream()
+                .filter(Session::isUnconfirmedOwner)
+                .map(session -> session.leader)
+                .toList();
+    }
+
+    /**
+     * Sends the heartbeats that are due, and lets idle sessions expire. It must be called several times a second.
+     *
+     * @param mayOwnShards whether another group's leader may still serve a shard
+     */
+    public synchronized void tick(Predicate<Server> mayOwnShards) {
+        sessions.values().removeIf(session -> session.updateAndCheckIdle(mayOwnShards));
+        updateUnconfirmedOwners();
         sessions.values().forEach(Session::sendHeartbeatIfDue);
     }
 
@@ -294,6 +316,10 @@ public final class MemberSessionClient {
             return equals(relaySession) && pendingRevocations.stream().anyMatch(number -> number <= lastRelayedNumber);
         }
 
+        boolean isUnconfirmedOwner() {
+            return leader.group() != ShardGroupTopology.OWN && !pendingRevocations.isEmpty();
+        }
+
         private boolean hasUnconfirmedChanges() {
             return !pendingRevocations.isEmpty() || confirmedTerm != leadingTerm;
         }
@@ -305,6 +331,7 @@ public final class MemberSessionClient {
         void revoke(long number) {
             synchronized (MemberSessionClient.this) {
                 pendingRevocations.add(number);
+                updateUnconfirmedOwners();
                 sendHeartbeatIfDue();
             }
         }
@@ -312,11 +339,12 @@ public final class MemberSessionClient {
         /**
          * Updates the time of last use, and returns whether the session is idle. An idle session can be dropped even
          * with unconfirmed revocations: opening the next session ends this one on the leader, which invalidates all its
-         * tickets.
+         * tickets. A session stays while it holds back requests that would take another way.
          */
-        boolean updateAndCheckIdle() {
+        boolean updateAndCheckIdle(Predicate<Server> mayOwnShards) {
             long now = nanoClock.getAsLong();
-            if (recentlyUsed || !waiters.isEmpty() || fencesOtherGroups()) {
+            boolean holdsRequests = fencesOtherGroups() || (isUnconfirmedOwner() && mayOwnShards.test(leader));
+            if (recentlyUsed || !waiters.isEmpty() || holdsRequests) {
                 recentlyUsed = false;
                 lastUsedNanos = now;
             }
@@ -374,6 +402,7 @@ public final class MemberSessionClient {
             confirmedNanos = sentNanos;
             confirmedTerm = heartbeat.term();
             heartbeat.revoked().forEach(pendingRevocations::remove);
+            updateUnconfirmedOwners();
             List<CompletableFuture<Ticket>> releasedWaiters =
                     waiters.subList(0, canIssueTicket() ? waiters.size() : coveredWaiters);
             releasedWaiters.forEach(waiter -> waiter.complete(issueTicket()));

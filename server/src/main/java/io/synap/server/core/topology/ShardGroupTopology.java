@@ -318,6 +318,12 @@ public final class ShardGroupTopology {
         return shards;
     }
 
+    /** The shards of another group's leader; none if it is known to have a successor, or to have restarted. */
+    public long shardsLedBy(Server leader) {
+        Server current = leaders.get(leader.group());
+        return current == null || current.token().equals(leader.token()) ? shardsOf(leader.group()) : 0;
+    }
+
     /** Updates the set of served shards, and notifies the watchers if the shard is not served here. */
     public void onPlacementChange(int shard) {
         placementChangedNanos.set(shard, nanoClock.getAsLong());

@@ -222,6 +222,7 @@ final class HttpLeaderForwarder {
             if (abandonIfClosed(exchange)) {
                 return;
             }
+            HttpMemberRouting routing = exchange.dispatcher.routing;
             boolean isOwnGroup = leader.group() == ShardGroupTopology.OWN;
             if (exchange.memberHeader(HeaderNames.MEMBER_RETURN) != null) {
                 // The request has waited here for the end of an election or a cutover, so its sender need not poll.
@@ -230,10 +231,12 @@ final class HttpLeaderForwarder {
                 // This is another node's internal WebSocket. It is refused with NO_LEADER instead of being
                 // forwarded, because that node must know which leader its connection depends on.
                 onLeaderTimeout();
-            } else if (leader.ports().http() == 0 || (isOwnGroup && wasForwardedTwice(exchange))) {
+            } else if (leader.ports().http() == 0
+                    || (isOwnGroup && (wasForwardedTwice(exchange) || routing.mustAwaitFence(exchange)))) {
                 retry.run();
             } else {
-                router.acquireTicket(leader, ticket -> connect(leader, ticket, retry), retry);
+                boolean isRelayed = isOwnGroup && routing.isRelayed(exchange);
+                router.acquireTicket(leader, isRelayed, ticket -> connect(leader, ticket, retry), retry);
             }
         }
 
@@ -414,7 +417,7 @@ final class HttpLeaderForwarder {
             // The count of hops between members restarts in the next shard group.
             options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
         }
-        if (!exchange.hasUnreadBody() && !exchange.isWebSocketUpgrade && !exchange.dispatcher.routing.isRelay()) {
+        if (exchange.dispatcher.routing.isReturnable(exchange)) {
             // The header is hop-by-hop, so that a receiver of version 1.2 drops it when it forwards the request.
             options.putHeader(HeaderNames.MEMBER_RETURN, HeaderNames.TRUE)
                     .putHeader(HeaderNames.CONNECTION, HeaderNames.MEMBER_RETURN);

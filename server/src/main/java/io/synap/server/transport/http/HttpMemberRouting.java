@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * /api/v1/command}, which holds a command's name and payload.
  */
 final class HttpMemberRouting {
+    private record ParsedCommand(CommandSpec command, JsonObjectReader names) {}
+
     private final DataNode node;
     private final NativeByteString pathVariable = new NativeByteString();
 
@@ -69,7 +71,7 @@ final class HttpMemberRouting {
     }
 
     /** Whether this node is a follower that sends every request to its own leader. */
-    boolean isRelay() {
+    private boolean isRelay() {
         return node.isNonLeaderMember() && LeaderForwardingPolicy.isRelay(node);
     }
 
@@ -78,21 +80,54 @@ final class HttpMemberRouting {
         if (isRelay() || exchange.connection.isFromMember() || exchange.isWebSocketUpgrade) {
             return ShardGroupTopology.LEADER;
         }
+        ParsedCommand parsed = parse(exchange);
+        return parsed == null
+                ? ShardGroupTopology.LEADER
+                : LeaderForwardingPolicy.routingShard(node, parsed.command, parsed.names, exchange.identity());
+    }
+
+    /** Whether the receiver returns a request that it cannot execute. Otherwise it forwards the request itself. */
+    boolean isReturnable(HttpServerExchange exchange) {
+        return !exchange.hasUnreadBody() && !exchange.isWebSocketUpgrade && !isRelay();
+    }
+
+    /** Whether this group's leader may forward a write of the request to another group. */
+    boolean isRelayed(HttpServerExchange exchange) {
+        return isRelay()
+                || (!isReturnable(exchange)
+                        && (writtenThroughLeader(exchange) & ~node.groups().servedShards()) != 0);
+    }
+
+    /** Whether this group's leader would pass a write on to an owner that can still start a lost one. */
+    boolean mustAwaitFence(HttpServerExchange exchange) {
+        long unfenced = LeaderForwardingPolicy.unfencedShards(node);
+        return unfenced != 0 && (writtenThroughLeader(exchange) & unfenced) != 0;
+    }
+
+    private long writtenThroughLeader(HttpServerExchange exchange) {
+        if (exchange.isWebSocketUpgrade || (isEnvelope(exchange) && exchange.hasUnreadBody())) {
+            // A tunnel or an unread envelope can carry any command.
+            return CommandShards.UNKNOWN.possibleShards();
+        }
+        ParsedCommand parsed = parse(exchange);
+        return parsed == null
+                ? 0
+                : CommandShards.of(parsed.command, parsed.names)
+                        .writtenThroughLeader(parsed.command, !isReturnable(exchange), node.groups());
+    }
+
+    /** Returns null for a malformed request or an unknown command, which the leader refuses. */
+    private @Nullable ParsedCommand parse(HttpServerExchange exchange) {
         try {
             if (!isEnvelope(exchange)) {
                 CommandSpec command = exchange.route().select(exchange).spec();
-                return LeaderForwardingPolicy.routingShard(
-                        node, command, namesOf(exchange, command), exchange.identity());
+                return new ParsedCommand(command, namesOf(exchange, command));
             }
             JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
             CommandRegistry.Entry command = commandOf(exchange, envelope);
-            return command == null
-                    ? ShardGroupTopology.LEADER
-                    : LeaderForwardingPolicy.routingShard(
-                            node, command.spec(), CommandEnvelope.payload(envelope), exchange.identity());
+            return command == null ? null : new ParsedCommand(command.spec(), CommandEnvelope.payload(envelope));
         } catch (SynapException _) {
-            // The leader reports why the request is malformed.
-            return ShardGroupTopology.LEADER;
+            return null;
         }
     }
 

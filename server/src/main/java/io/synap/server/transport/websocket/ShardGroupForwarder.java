@@ -1,5 +1,6 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.LeaderForwardingPolicy;
@@ -315,7 +316,7 @@ final class ShardGroupForwarder {
                 // The earlier requests have their own deadlines. Those for a migrating shard time out together.
                 request.deadlineNanos =
                         request.isShardConfirmed ? request.deadlineNanos : now + request.call.routingNanosLeft;
-            } else if (!request.isDelayed(now) || request.isForLeader()) {
+            } else if ((!request.isDelayed(now) || request.isForLeader()) && !mustAwaitFence(request)) {
                 send(request, link, now);
             }
         } else if (link == null && leaderlessGroups.contains(request.group)) {
@@ -323,6 +324,15 @@ final class ShardGroupForwarder {
         } else if (request.group != OWN_GROUP) {
             topology.reportPossiblyStale(request.group);
         }
+    }
+
+    /** Whether this group's leader would pass a write on to an owner that can still start a lost one. */
+    private boolean mustAwaitFence(ForwardedRequest request) {
+        CommandSpec command = request.call.command();
+        long unfenced = request.isForLeader() ? LeaderForwardingPolicy.unfencedShards(node) : 0;
+        return unfenced != 0
+                && command != null
+                && (request.call.shards().writtenThroughLeader(command, isRelay(), topology) & unfenced) != 0;
     }
 
     /** Applies the ordering rule. */
@@ -399,6 +409,10 @@ final class ShardGroupForwarder {
     }
 
     private void failAtDeadline(ForwardedRequest request) {
+        if (mustAwaitFence(request)) {
+            requests.fail(request.call.requestNumber(), ErrorCode.NO_LEADER);
+            return;
+        }
         if (request.isForLeader()) {
             failover().closeWithNoLeaderError();
             return;

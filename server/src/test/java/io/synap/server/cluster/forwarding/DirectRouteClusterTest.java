@@ -4,12 +4,16 @@ import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.Eventually;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.testkit.FaultProxy;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestCluster;
@@ -179,6 +183,23 @@ class DirectRouteClusterTest {
 
         assertThat(List.of(succeeded(socket.next()), succeeded(socket.next())))
                 .anyMatch(payload -> payload.toString().contains("awaited"));
+    }
+
+    @Test
+    void flushAwaitsTheFenceButAdministrationAndOpenTransactionsDoNot() {
+        assertThat(writtenThroughLeader("kv.flushall", /* isRelayed= */ false)).isEqualTo(-1L);
+        assertThat(writtenThroughLeader("transaction.exec", /* isRelayed= */ false))
+                .isZero();
+        assertThat(writtenThroughLeader("server.mcp", /* isRelayed= */ true)).isEqualTo(-1L);
+        assertThat(List.of("cluster.move", "cluster.remove", "user.create", "pubsub.publish", "topic.list"))
+                .filteredOn(command -> writtenThroughLeader(command, /* isRelayed= */ true) != 0)
+                .isEmpty();
+    }
+
+    private static long writtenThroughLeader(String name, boolean isRelayed) {
+        CommandSpec command = CommandCatalogue.get(name);
+        return CommandShards.of(command, JsonObjectReader.of(null))
+                .writtenThroughLeader(command, isRelayed, near.node(follower()).groups());
     }
 
     @Test

@@ -25,6 +25,7 @@ class MemberSessionTest {
     private long nanos;
     private long incarnations;
     private boolean partitioned;
+    private boolean ownsShards = true;
     private boolean isOwnLeaderReachable = true;
     private final MemberSessionTable table = new MemberSessionTable(() -> nanos);
     private final List<SessionHeartbeat> sent = new ArrayList<>();
@@ -67,7 +68,7 @@ class MemberSessionTest {
             nanos += TimeUnit.SECONDS.toNanos(1);
             Stream.of(inUse).forEach(Ticket::renew);
             table.expire();
-            member.tick();
+            member.tick(_ -> ownsShards);
         }
     }
 
@@ -94,7 +95,7 @@ class MemberSessionTest {
 
         for (int second = 0; second < 60; second++) {
             nanos += TimeUnit.SECONDS.toNanos(1);
-            member.tick();
+            member.tick(_ -> ownsShards);
         }
         assertThat(ticket(member)).isCompletedExceptionally();
         table.expire();
@@ -102,6 +103,33 @@ class MemberSessionTest {
         connect(member);
 
         assertThat(admits(lost)).isFalse();
+    }
+
+    @Test
+    void ownerOfALostWriteStaysUnconfirmedUntilItAnswers() {
+        Ticket lost = ticket(member).resultNow();
+        partitioned = true;
+
+        lost.revoke();
+        assertThat(member.unconfirmedOwners()).containsExactly(LEADER);
+        advanceSeconds(60);
+        assertThat(member.unconfirmedOwners()).containsExactly(LEADER);
+
+        partitioned = false;
+        advanceSeconds(1);
+        assertThat(member.unconfirmedOwners()).isEmpty();
+    }
+
+    @Test
+    void unconfirmedOwnerIsForgottenAfterItHasLostItsShards() {
+        Ticket lost = ticket(member).resultNow();
+        partitioned = true;
+        lost.revoke();
+
+        ownsShards = false;
+        advanceSeconds(60);
+
+        assertThat(member.unconfirmedOwners()).isEmpty();
     }
 
     @Test

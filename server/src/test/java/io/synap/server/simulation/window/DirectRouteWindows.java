@@ -46,10 +46,15 @@ final class DirectRouteWindows {
     private final String scores;
 
     DirectRouteWindows(Window window) throws MissedException {
+        this(window, window.peers(window.otherLeader()).getFirst());
+    }
+
+    /** @param follower the node of the clients, which can also be the leader of the other group */
+    DirectRouteWindows(Window window, SimulatedNode follower) throws MissedException {
         this.window = window;
         owner = window.leader();
         ownLeader = window.otherLeader();
-        follower = window.peers(ownLeader).getFirst();
+        this.follower = follower;
         client = window.connect(follower, Transport.WEBSOCKET);
         key = window.key("direct");
         scores = key + "-scores";
@@ -116,6 +121,32 @@ final class DirectRouteWindows {
         window.rules.countIf(SafetyRule.WRITE_AWAITS_OWNERS_CONFIRMATION, hasWaited);
     }
 
+    /** A direct write is lost, and the next one deletes its key together with a key of the client's own group. */
+    void splitAfterLostWrite() throws Exception {
+        String ownKey = keyOfOwnGroup();
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        String keys = "','payload':{'keys':['" + ownKey + "','" + key + "']}";
+        expectPromptly(lost.writer, "'command':'kv.mget" + keys, "a lost write has delayed a read across groups");
+        var _ = overwrite(
+                lost, "'command':'kv.mdel" + keys, /* deletes= */ true, "a lost write has revived a deleted key");
+    }
+
+    /** A direct write is lost, and the follower's leader forwards the next one, because the follower has become a relay. */
+    void relayAfterLostWrite(Transport transport) throws Exception {
+        String ownKey = keyOfOwnGroup();
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        ShardGroupTopology topology = window.probe(follower).data().groups();
+        topology.setRelayRequired(true);
+        window.onHeal(() -> topology.setRelayRequired(false));
+        WindowClient relayed = window.connect(follower, transport);
+        expectPromptly(relayed, "SET " + ownKey + " 1", "a lost write has delayed a relayed write to another group");
+        var _ = overwrite(
+                new LostWrite(relayed, lost.write, lost.repair),
+                "SET " + key + " 2",
+                /* deletes= */ false,
+                "a lost write was executed after a relayed one over " + transport);
+    }
+
     /** A write is lost on its way to the follower's own leader, and arrives there after a direct write to its key. */
     void loseWriteToLeader() throws Exception {
         LostWrite lost = loseWrite(ownLeader, unionThroughLeader(key, scores));
@@ -176,8 +207,12 @@ final class DirectRouteWindows {
     private boolean overwrite(LostWrite lost, String violation) throws InterruptedException, MissedException {
         // The union of an empty set deletes the key.
         boolean deletes = window.random.chance(0.5);
-        CompletableFuture<Reply> reply =
-                window.start(lost.writer, deletes ? unionThroughLeader(key, scores) : "SET " + key + " 2");
+        return overwrite(lost, deletes ? unionThroughLeader(key, scores) : "SET " + key + " 2", deletes, violation);
+    }
+
+    private boolean overwrite(LostWrite lost, String command, boolean deletes, String violation)
+            throws InterruptedException, MissedException {
+        CompletableFuture<Reply> reply = window.start(lost.writer, command);
         Thread.sleep(REPEAT_TIME);
         boolean hasWaited = !reply.isDone();
         if (hasWaited) {

@@ -42,6 +42,11 @@ enum WindowKind {
     REPEATED_DIRECT_WRITE(window -> new DirectRouteWindows(window).repeatDirectWrite()),
     LOST_DIRECT_WRITE(window -> new DirectRouteWindows(window).loseDirectWrite()),
     LOST_WRITE_TO_LEADER(window -> new DirectRouteWindows(window).loseWriteToLeader()),
+    SPLIT_AFTER_LOST_WRITE(window -> new DirectRouteWindows(window).splitAfterLostWrite()),
+    LEADERS_SPLIT_AFTER_LOST_WRITE(
+            window -> new DirectRouteWindows(window, window.otherLeader()).splitAfterLostWrite()),
+    HTTP_RELAY_AFTER_LOST_WRITE(window -> new DirectRouteWindows(window).relayAfterLostWrite(Transport.HTTP)),
+    WEBSOCKET_RELAY_AFTER_LOST_WRITE(window -> new DirectRouteWindows(window).relayAfterLostWrite(Transport.WEBSOCKET)),
     EXPIRED_DIRECT_SESSION(window -> new DirectRouteWindows(window).outlastDirectSession()),
     PAUSED_OWNER(window -> new DirectRouteWindows(window).pauseOwner()),
     REPLACED_OWNER(window -> new DirectRouteWindows(window).replaceOwner()),
