@@ -17,6 +17,7 @@ import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespWords;
@@ -97,11 +98,13 @@ public record CommandShards(long mask, boolean isExact) {
      * forwards a relayed request, and it sends RPCs for a command that spans groups.
      */
     public long writtenThroughLeader(CommandSpec command, boolean isRelayed, ShardGroupTopology topology) {
-        boolean mayWrite =
-                command.mayWrite() || command.permission() != Permission.READ || CARRIERS.contains(command.name());
-        boolean spansGroups = mask == 0
-                ? command.writes() && command.has(CommandTrait.ON_ALL_NAMES)
-                : !topology.isInOneGroup(mask);
+        // Accounts and settings must stay changeable while a group is down.
+        boolean isAdministration =
+                command.family() == CommandFamily.SERVER && command.domain() == PermissionDomain.ADMIN;
+        boolean changesData = !isAdministration && (command.mayWrite() || command.permission() != Permission.READ);
+        boolean mayWrite = changesData || CARRIERS.contains(command.name());
+        boolean spansGroups =
+                mask == 0 ? command.writes() && command.has(CommandTrait.ON_ALL_NAMES) : !topology.isInOneGroup(mask);
         return mayWrite && (isRelayed || spansGroups) ? possibleShards() : 0;
     }
 

@@ -100,6 +100,8 @@ class MemberSessionTest {
         assertThat(ticket(member)).isCompletedExceptionally();
         table.expire();
         partitioned = false;
+        // The session has outlasted the pause, so its backoff must end.
+        nanos += TimeUnit.SECONDS.toNanos(1);
         connect(member);
 
         assertThat(admits(lost)).isFalse();
