@@ -252,11 +252,6 @@ public final class LeaderRouter {
         pollLeader(shard, request, node.scheduler().deadline(LEADER_TIMEOUT));
     }
 
-    /** Polls for the leader of this node's group, until the request's deadline. */
-    public void routeToLeader(Request request) {
-        routeToLeader(ShardGroupTopology.LEADER, request);
-    }
-
     private void pollLeader(int shard, Request request, Deadline deadline) {
         int group = LeaderForwardingPolicy.destination(node, shard);
         boolean isLocal = group == ShardGroupTopology.OWN && node.role() == ReplicationRole.PRIMARY;

@@ -96,21 +96,23 @@ public final class CommandExecutor {
     }
 
     /**
-     * Executes the named command, in an idempotency session if one is given.
+     * Executes the named command, in an idempotency session if one is given. Returns false if it was forwarded instead.
      *
      * @param reply the command's reply, which also records its metrics
      * @throws SynapException UNKNOWN_COMMAND, INVALID_ARGUMENT for an unknown field, or an error of {@link #routeAndAdmit}
      */
-    public void execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
+    public boolean execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
         CommandRegistry.Entry command = registry.find(name);
         if (command == null) {
             throw registry.unknownCommandError(name);
         }
-        routeAndAdmit(reply, command.spec(), command.counter(), session);
+        if (!routeAndAdmit(reply, command.spec(), command.counter(), session)) {
+            return false;
+        }
         // A transaction checks the fields of a command that it queues, because a refusal aborts it.
         if (transactionInterceptor.test(command.spec(), call)) {
             reply.audit = null;
-            return;
+            return true;
         }
         if (reply.audit != null) {
             reply.audit.call = call;
@@ -119,6 +121,7 @@ public final class CommandExecutor {
             var _ = call.payload().allowOnly(command.payloadSchema(call.identity()));
         }
         command.handler().handle(call);
+        return true;
     }
 
     /**
@@ -178,19 +181,22 @@ public final class CommandExecutor {
         }
     }
 
-    /** Admits and executes a command whose handler belongs to an open subscription instead of the registry. */
-    public void execute(
+    /** Executes or forwards a command whose handler belongs to an open subscription instead of the registry. */
+    public boolean execute(
             PendingReply reply,
             SubscriptionHandle.Command command,
             @Nullable IdempotencySequencer session,
             CommandCall call) {
         CommandSpec spec = CommandCatalogue.get(command.name());
-        routeAndAdmit(reply, spec, registry.counter(command.name()), session);
+        if (!routeAndAdmit(reply, spec, registry.counter(command.name()), session)) {
+            return false;
+        }
         // The subscription names the resource, and the arguments stand beside the fields of the envelope.
         var _ = call.payload()
                 .allowOnly(shortCommandSchemas.computeIfAbsent(
                         spec, _ -> spec.argumentSchema().and(CommandEnvelope.WITHOUT_PAYLOAD)));
         command.handler().handle(call);
+        return true;
     }
 
     /**
@@ -198,10 +204,11 @@ public final class CommandExecutor {
      *
      * @param session the idempotency session and sequence number that deduplicate retries; null if the request has
      *     none
+     * @return false if the transport has routed the request to another node, so that its handler must not run
      * @throws SynapException if the client has no permission, the command cannot be part of a session, or too many
      *     requests are already waiting for replica acknowledgements
      */
-    public void routeAndAdmit(
+    public boolean routeAndAdmit(
             PendingReply reply,
             CommandSpec command,
             CommandMetricsRecorder.Counter counter,
@@ -212,7 +219,9 @@ public final class CommandExecutor {
             throw new ReplyBackpressureException(reply::isReplyMemoryLow);
         }
         pauseGate.suspendIfPaused(reply, command);
-        replyScheduler.router.route(reply, command);
+        if (!replyScheduler.router.route(reply, command)) {
+            return false;
+        }
         // A handler is restarted after a hook call, after a write that it needed from the leader (a prerequisite), or
         // after a suspension. Its first run was charged to the rate limit, so a restart checks only the permissions.
         if (reply.hookResponses == null && reply.leaderWriteAttempts == 0 && reply.suspendedWork == null) {
@@ -248,6 +257,7 @@ public final class CommandExecutor {
                 access.lateAttempts().fenceAtStart(reply.attempt);
             }
         }
+        return true;
     }
 
     /**

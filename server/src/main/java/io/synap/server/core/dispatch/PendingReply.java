@@ -93,6 +93,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether the request was routed a second time, because the node's role had changed. */
     boolean rerouted;
 
+    /** Whether the last run has handed the request to its transport, which forwards it and sends the reply. */
+    boolean isForwarded;
+
     /**
      * The read fence (Raft ReadIndex) that a follower awaits before it serves this request; null until it is started.
      */

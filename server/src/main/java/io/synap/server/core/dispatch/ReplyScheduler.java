@@ -129,11 +129,15 @@ public final class ReplyScheduler {
             return;
         }
         reply.reset();
+        reply.isForwarded = false;
         reply.isOnSingleServer = node.leaderTracker() == null;
         beginCommand(reply);
         try (var _ = RequestLoggingContext.of(reply)) {
             currentReply = reply;
             reply.handle();
+            if (reply.isForwarded) {
+                return;
+            }
             // Under memory pressure, discard a large reply that can safely be recomputed, and run the handler again
             // later.
             if (reply.lacksReplyMemory() && reply.isRecomputable()) {

@@ -55,22 +55,22 @@ final class RequestRouter {
     }
 
     /**
-     * Returns normally if the command can run on this node immediately. Otherwise throws, to have it forwarded or
-     * suspended until its read fence completes.
+     * Returns true if the command can run on this node immediately, and false if it was forwarded. Throws if it must wait
+     * for its read fence, or cannot be forwarded.
      */
-    void route(PendingReply reply, CommandSpec command) {
+    boolean route(PendingReply reply, CommandSpec command) {
         // A standalone server needs no routing.
         if (node.leaderTracker() == null) {
-            return;
+            return true;
         }
         RequestRoute route = reply.route(command);
         reply.setRunsOnNonLeader(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
-        if (route == RequestRoute.FORWARDED) {
-            throw new LeaderRequiredException();
-        }
         if (route == RequestRoute.FENCED) {
             suspendUntilFenced(reply);
+        } else if (route == RequestRoute.FORWARDED && !tryForward(reply, ShardGroupTopology.LEADER)) {
+            throw new SynapException(ErrorCode.NO_LEADER);
         }
+        return route != RequestRoute.FORWARDED;
     }
 
     private void suspendUntilFenced(PendingReply reply) {
@@ -193,11 +193,18 @@ final class RequestRouter {
         return forwardOrFail(reply, notServed.shard(), notServed);
     }
 
-    private boolean forwardOrFail(PendingReply reply, int shard, SynapException fallbackError) {
+    private boolean tryForward(PendingReply reply, int shard) {
         scheduler.endSlice();
-        if (!reply.effects().mayHaveChanged() && reply.forward(shard)) {
+        reply.isForwarded = !reply.effects().mayHaveChanged() && reply.forward(shard);
+        if (reply.isForwarded) {
             reply.refundQuota();
             reply.audit = null;
+        }
+        return reply.isForwarded;
+    }
+
+    private boolean forwardOrFail(PendingReply reply, int shard, SynapException fallbackError) {
+        if (tryForward(reply, shard)) {
             return true;
         }
         ReplyScheduler.fail(reply, fallbackError.code() == ErrorCode.MOVED ? movedError(shard) : fallbackError);

@@ -10,6 +10,7 @@ import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.topology.RedisClusterAddress;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.synap.server.transport.resp.relay.RespUpstream;
 import io.vertx.core.Context;
@@ -108,7 +109,7 @@ public final class RespLeaderForwarder {
                 }
             }
         };
-        context.runOnContext(start -> router.routeToLeader(request));
+        context.runOnContext(start -> router.routeToLeader(ShardGroupTopology.LEADER, request));
     }
 
     private void connect(RespConnection connection, Server leader, Ticket ticket, Runnable retry) {

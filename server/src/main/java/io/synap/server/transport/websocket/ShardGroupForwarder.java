@@ -116,6 +116,11 @@ final class ShardGroupForwarder {
             request.setShards(isRelay() ? CommandShards.UNKNOWN : call.shards());
         }
         requests.add(request);
+        if (call.mayWait()) {
+            connection.pipeline().getOrCreateDeferredCalls().addAwaitingData(call);
+        } else if (call.changesAccounts()) {
+            connection.pipeline().getOrCreateDeferredCalls().add(call);
+        }
         connection.scheduleIteration();
     }
 

@@ -348,12 +348,8 @@ final class WebSocketCommandCall extends WebSocketCall {
             connection.pipeline().getOrCreateFailover().forwardPathSubscription();
         }
         // The mask has this shard and the other shards that the command could not access here.
-        connection
-                .pipeline()
-                .forward(
-                        this,
-                        shard,
-                        toLeader ? 0 : 1L << shard | executor().access().refusedShards());
+        long shards = toLeader ? 0 : 1L << shard | executor().access().refusedShards();
+        connection.pipeline().getOrCreateForwarder().enqueue(this, shard, shards);
         return true;
     }
 
@@ -410,12 +406,10 @@ final class WebSocketCommandCall extends WebSocketCall {
             joinTransactionOrThrowIfAborted(command);
         }
         connection.codec().begin(out(), request);
-        if (pathCommand == null) {
-            executor.execute(this, command, sequencer, this);
-        } else {
-            executor.execute(this, pathCommand, sequencer, this);
-        }
-        if (!isDeferred() && largeBody() == null) {
+        boolean hasRun = pathCommand == null
+                ? executor.execute(this, command, sequencer, this)
+                : executor.execute(this, pathCommand, sequencer, this);
+        if (hasRun && !isDeferred() && largeBody() == null) {
             endResult();
         }
     }

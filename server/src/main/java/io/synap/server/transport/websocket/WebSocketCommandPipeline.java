@@ -388,22 +388,7 @@ final class WebSocketCommandPipeline {
 
     void resubscribe(WebSocketCommandCall call) {
         runningCallCount++;
-        forward(call, ShardGroupTopology.LEADER, 0);
-    }
-
-    /**
-     * Queues a request for another node.
-     *
-     * @param shard the shard that determines the destination, or {@link ShardGroupTopology#LEADER}
-     * @param shards the bit mask of all shards that the request uses
-     */
-    void forward(WebSocketCommandCall call, int shard, long shards) {
-        getOrCreateForwarder().enqueue(call, shard, shards);
-        if (call.mayWait()) {
-            getOrCreateDeferredCalls().addAwaitingData(call);
-        } else if (call.changesAccounts()) {
-            getOrCreateDeferredCalls().add(call);
-        }
+        getOrCreateForwarder().enqueue(call, ShardGroupTopology.LEADER, 0);
     }
 
     /**

@@ -59,8 +59,7 @@ public final class CommandEnvelopeRoutes {
         CommandEnvelope.begin(exchange.out(), requestId);
         boolean isChosen = clientRequestId != null && !isGenerated;
         EnvelopeCall call = new EnvelopeCall(exchange, requestId, isChosen, payload);
-        commands.execute(exchange, name, session, call);
-        if (!call.deferred) {
+        if (commands.execute(exchange, name, session, call) && !call.deferred) {
             call.end();
         }
     }
