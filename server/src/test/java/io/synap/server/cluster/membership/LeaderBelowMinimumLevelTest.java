@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
 @Timeout(120)
 @Tag("ci")
 class LeaderBelowMinimumLevelTest {
+    private static final String SET = "{'command':'kv.set','payload':{'key':'k','value':'v'}}";
+
     private final Logger logger = (Logger) LoggerFactory.getLogger(MemberStatusPoller.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
@@ -72,7 +74,10 @@ class LeaderBelowMinimumLevelTest {
             setLevel(cluster.node(leader), FeatureLevel.MIN);
 
             assertThat(cluster.leader()).isEqualTo(leader);
-            cluster.call(name, "kv.set", "{'key':'k','value':'v'}");
+            // The spare restarts after its full sync, which can close the connection of a request.
+            Eventually.until(() -> cluster.request(name, "POST", "/command", SET)
+                    .handle((response, _) -> response != null && response.body().contains("\"success\":true"))
+                    .join());
         }
     }
 }
