@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -100,8 +99,7 @@ public final class CommandScatter {
         if (!reply.writes() || (shards & LeaderForwardingPolicy.unfencedShards(node)) == 0) {
             return;
         }
-        if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - reply.startNanos())
-                > LeaderTracker.LEADER_WAIT_MILLIS_MAX) {
+        if (node.scheduler().millisSince(reply.startNanos()) > LeaderTracker.LEADER_WAIT_MILLIS_MAX) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         Executor afterDelay = node.scheduler().delayedExecutor("synap-split-fence", RETRY_DELAY);

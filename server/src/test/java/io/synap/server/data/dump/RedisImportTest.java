@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -54,6 +55,13 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     private String run(Object... arguments) {
         return run(InputStream.nullInputStream(), arguments);
+    }
+
+    /** A stream with pending entries of deleted events is copied through XPENDING, which shows only idle times. */
+    private static Map<String, String> withoutDeliveryTimes(Map<String, String> content) {
+        Map<String, String> masked = new HashMap<>(content);
+        masked.replaceAll((_, value) -> value.replaceAll("\r\n:\\d{13}\r\n", "\r\n"));
+        return masked;
     }
 
     private void assertSameContent() throws IOException {
@@ -157,7 +165,8 @@ final class RedisImportTest extends RedisMigrationFixture {
         assertThat(run(url("ann:p%40ss:+@"), "--existing", "replace", "-o", "json"))
                 .contains("functions, if there are any, are not imported")
                 .endsWith("\"skipped\":0,\"reasons\":[]} [0]");
-        assertSameContent();
+        RedisSampleData.assertSame(withoutDeliveryTimes(content(ours)), withoutDeliveryTimes(content(theirs)));
+        assertThat(state()).doesNotExist();
     }
 
     @Test
