@@ -232,10 +232,9 @@ class DirectRouteClusterTest {
     }
 
     private static String keyFor(String resource) {
-        String request = "{'name':'limited-%s','permissions':[{'resource':'%s','actions':['read','write']}]}";
-        return near.call(near.leader(), "apikey.create", request.formatted(UUID.randomUUID(), resource))
-                .at("/key/key")
-                .asText();
+        String request = "{'name':'limited-%s','permissions':[{'resource':'%s','actions':['read','write']}]}"
+                .formatted(UUID.randomUUID(), resource);
+        return near.call(near.leader(), "apikey.create", request).at("/key/key").asText();
     }
 
     /** The follower's own leader authorizes each {@code redis.call} of this client, and then returns it. */
