@@ -8,7 +8,7 @@ package io.synap.logs.parse;
  * line starts an entry. The guesser begins in the second state, and returns to it after {@link #HEADERLESS_LINES_MAX} such lines.
  */
 final class EntryStartGuesser {
-    /** How a line relates to the one before it. */
+    /** The relation of a line to the one before it. */
     enum Guess {
         CONTINUES,
         /** It has no header, so it may be part of the message before it. */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * the shard needs no confirmation, because the former one returns a late request. The exception is a <em>relay</em>,
  * which reaches all shards through its own leader: until that leader has confirmed the revocations of relayed tickets,
  * or has a successor, no ticket is issued for another group. In the other direction, a write that the own leader would
- * pass on waits for the {@link #unconfirmedOwners}.
+ * forward waits for the {@link #unconfirmedOwners}.
  *
  * <p>After a failed heartbeat, no ticket is issued until one succeeds. The waiting requests thus share the heartbeats'
  * connection attempts to an unreachable leader, and those back off.

@@ -77,7 +77,7 @@ final class HttpLeaderForwarder {
      */
     private static final int GROUP_HOPS_MAX = 4;
 
-    /** How often a request may restart the timeout for finding a leader: for another shard, or after a long poll. */
+    /** The limit on restarts of the timeout for finding a leader: for another shard, or after a long poll. */
     private static final int TIMEOUT_RESTARTS_MAX = 4;
 
     /** A long poll restarts that timeout only if it has used this much of it. */

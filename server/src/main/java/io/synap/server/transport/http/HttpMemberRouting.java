@@ -98,7 +98,7 @@ final class HttpMemberRouting {
                         && (writtenThroughLeader(exchange) & ~node.groups().servedShards()) != 0);
     }
 
-    /** Whether this group's leader would pass a write on to an owner that can still start a lost one. */
+    /** Whether this group's leader would forward a write to an owner that can still start a lost one. */
     boolean mustAwaitFence(HttpServerExchange exchange) {
         long unfenced = LeaderForwardingPolicy.unfencedShards(node);
         return unfenced != 0 && (writtenThroughLeader(exchange) & unfenced) != 0;
