@@ -39,6 +39,24 @@ test('a project is created, and a file is parsed in the page before it is upload
   await expect.poll(() => records('web-shop')).toEqual([]);
 });
 
+test('the deletion of a file waits as long as the server may take', async ({ page }) => {
+  await createProject('slow-purge');
+  await upload('slow-purge', Buffer.from(shopLog(10).join('\n')), 'shop.log');
+  const held = Promise.withResolvers<() => Promise<void>>();
+  await page.route('**/files/*?hard=true', (route) => {
+    held.resolve(() => route.continue());
+  });
+  await page.clock.install();
+  await page.goto('/#/logs?name=slow-purge&tab=files');
+  await button(page, 'Delete shop.log').click();
+  await button(page.getByRole('dialog'), 'Delete').click();
+  const send = await held.promise;
+  await page.clock.fastForward(20_000);
+  await send();
+  await page.unrouteAll();
+  await shows(page.getByRole('main'), 'No files are uploaded yet');
+});
+
 test('an unknown format is added with a live preview, and exports are previewed', async ({ page }) => {
   await createProject('tills');
   const log = Buffer.from(`till ~ 01_03_2026 10h00 ~ E7 ~ no paper\ntill ~ 01_03_2026 10h01 ~ E7 ~ ${MARKUP}\n`);

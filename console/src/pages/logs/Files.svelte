@@ -26,6 +26,7 @@
   let { id: project, project: settings }: TabProps = $props();
 
   const ERRORS_SHOWN_MAX = 3;
+  const REMOVAL_MS_MAX = 60_000;
   const TONES = { receiving: 'warn', processing: 'warn', completed: 'good', failed: 'bad' };
   const search = $derived(route.get('search'));
   const zone = $derived(settings.time_zone);
@@ -63,11 +64,11 @@
   }
 
   async function remove({ id, name }: StoredFile) {
-    const query = { hard: true };
+    const options = { query: { hard: true }, timeoutMs: REMOVAL_MS_MAX };
     let removed = false;
-    // The server answers after some seconds, also if it is still removing the file. A further request completes that.
+    // The server answers within 20 seconds, also if it is still removing the file. A further request completes that.
     for (let attempt = 0; !removed && attempt < 30; attempt++) {
-      ({ removed } = await call<{ removed: boolean }>('DELETE', path`/${project}/files/${id}`, { query }));
+      ({ removed } = await call<{ removed: boolean }>('DELETE', path`/${project}/files/${id}`, options));
     }
     files.refresh();
     return removed ? `${name} is deleted.` : `${name} is hidden, but the worker has not removed its records yet.`;

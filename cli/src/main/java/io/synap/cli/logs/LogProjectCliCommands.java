@@ -11,6 +11,7 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ public final class LogProjectCliCommands {
     static final CliParameter<Boolean> DELETED = CliParameter.flag("--deleted", "deleted", "List soft-deleted items.");
 
     private static final int REMOVAL_ATTEMPTS_MAX = 30;
+    private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(1);
 
     static final CliParameter<Boolean> HARD =
             CliParameter.flag("--hard", "hard", "Delete permanently, including all associated data.");
@@ -124,14 +126,14 @@ public final class LogProjectCliCommands {
         if (invocation.has(HARD) && !ConfirmationPrompt.isConfirmed(invocation, "Remove " + targetDescription + "?")) {
             return ExitCodes.NEGATIVE;
         }
-        Value result = invocation.call(command);
-        // The server answers after some seconds, also if it is still removing a file. A further request completes that.
+        Value result = invocation.callWithin(DELETE_TIMEOUT, command, invocation.request());
+        // The server answers within 20 seconds, also if it is still removing a file. A further request completes that.
         for (int attempt = 1; invocation.has(HARD) && !result.get("removed").flag(); attempt++) {
             if (attempt == REMOVAL_ATTEMPTS_MAX) {
                 var _ = done("hidden, but not yet removed; repeat the command").print(invocation, result);
                 return ExitCodes.NEGATIVE;
             }
-            result = invocation.call(command);
+            result = invocation.callWithin(DELETE_TIMEOUT, command, invocation.request());
         }
         return done("OK").print(invocation, result);
     }
