@@ -68,7 +68,11 @@ describe('results', () => {
     const [[distant, proxy], synap] = [await proxied({ timeoutMs: 300 }), client()];
     const { type } = await declared(synap, { attemptsMax: 100, backoffMs: 10 });
     const [failed, handler] = [gate(), vi.fn(() => (proxy.block(), 'kept'))];
-    distant.jobs.worker(type, handler, { returnsResult: true, leaseMs: 2_000, onError: failed.open });
+    // On a busy machine the subscription can time out too, before the handler has blocked the proxy.
+    const onError = () => {
+      if (handler.mock.calls.length > 0) failed.open();
+    };
+    distant.jobs.worker(type, handler, { returnsResult: true, leaseMs: 2_000, onError });
     const run = synap.jobs.runAndWait(type);
     await failed.opened;
     proxy.unblock();

@@ -148,7 +148,8 @@ final class LiveTest {
         RecordingSubscriber<Integer> subscriber = new RecordingSubscriber<>();
         subscriber.whenSubscribed = opened -> opened.request(1);
         publisher.subscribe(subscriber);
-        await().until(() -> subscriber.items.equals(List.of(7)));
+        await().until(() -> subscriber.last().equals("next"));
+        assertThat(subscriber.items).containsExactly(7);
         assertThat(asked).hasValue(3);
     }
 
@@ -178,6 +179,8 @@ final class LiveTest {
         await().until(() -> asked.get() == 1);
         subscriber.cancel();
         late.complete(List.of(1));
+        // The subscription attaches its callback only after pull() has returned.
+        await().until(() -> !back.isEmpty());
         assertThat(back).containsExactly(1);
         assertThat(subscriber.told).containsExactly("subscribed");
 

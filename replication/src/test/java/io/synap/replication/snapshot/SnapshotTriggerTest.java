@@ -146,12 +146,12 @@ final class SnapshotTriggerTest {
         awaitChecking(snapshots, () -> snapshots.dueCheckCount() >= enough);
     }
 
-    /** By itself, the snapshotter checks only once per second whether a snapshot is due. */
+    /**
+     * Evaluates the condition on the snapshotter's thread, so never during a snapshot. Each such task also causes a
+     * check whether a snapshot is due, which otherwise happens only once per second.
+     */
     private static void awaitChecking(Snapshotter snapshots, BooleanSupplier condition) {
-        awaitTrue(() -> {
-            snapshots.runExclusive(() -> "checks again after this task").join();
-            return condition.getAsBoolean();
-        });
+        awaitTrue(() -> snapshots.runExclusive(condition::getAsBoolean).join());
     }
 
     @Test
