@@ -74,8 +74,10 @@ class ConnectionTest(AsyncTest):
     async def test_silent_server_ends_requests_and_is_left_for_the_next(self) -> None:
         client = self.connect(self.proxy.url, self.server.url, heartbeat=0.2)
         await client.connect()
-        self.proxy.drops_answers = True
+        # If the server misses a heartbeat too, the client tries the proxy again and must not wait for its handshake.
+        self.proxy.drops_answers = self.proxy.refuses = True
         self.assertEqual(await client.kv.increment(self.name), 1)
+        self.proxy.refuses = False
         with self.fails(UnavailableError, "NOT_CONNECTED"):
             await self.far.within(0.1).kv.get(self.name)
         with self.assertRaises(UnavailableError):

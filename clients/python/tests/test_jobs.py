@@ -59,14 +59,17 @@ class JobTest(ClientTest):
         self.assertEqual(
             (created.queue, created.fairness_in_flight_max, created.dedup_window_ms), (job_queue_of(name), 2, 5000)
         )
-        run_at = datetime.now(timezone(timedelta(hours=9))) + timedelta(hours=1)
+        now = datetime.now(timezone(timedelta(hours=9)))
+        run_at = now + timedelta(hours=1)
         id = jobs.run(name, "old", key="k", run_at=run_at, priority=8, ordering_key="o", fairness_key="acme").id
         run = jobs.get_run(id, with_payload=True)
         self.assertEqual(
             (run.priority, run.ordering_key, run.fairness_key, run.waiting_reason, run.payload),
             (8, "o", "acme", "delay", "old"),
         )
-        self.assertAlmostEqual(run.run_at_ms or 0, run_at.timestamp() * 1000, delta=500)
+        # The server converts the time to a delay, which starts later in the same call.
+        elapsed = datetime.now(timezone.utc) - now
+        self.assertAlmostEqual((run.run_at_ms or 0) / 1000, run_at.timestamp(), delta=0.5 + elapsed.total_seconds())
         self.assertTrue(jobs.run(name, "new", key="k", replace=True, delay=3600, delay_max=0.001).replaced)
         others = [jobs.run(name).id for _ in range(4)]
         self.assertCountEqual([each.id for each in jobs.scan_runs(name, limit=2)], [id, *others])

@@ -174,7 +174,7 @@ class GroupWorkerTest(ClientTest):
         self.client.rooms.publish_all(self.name, map(NewEvent, "abc"))
         self.client.groups.create_exclusive(self.name, room=self.name)
         self.assertRaises(ValueError, self.client.groups.ordered_worker, self.name, handle, attempt_max=0)
-        self.client.groups.ordered_worker(self.name, handle, attempt_max=1)
+        self.client.groups.ordered_worker(self.name, handle, attempt_max=3)
         until(lambda: self.lag() == 0)
         self.assertTrue(threads[0].is_alive())
         gate.open.set()

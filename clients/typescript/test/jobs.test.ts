@@ -97,11 +97,13 @@ test('a job of a tagged type has options, is replaced, and says why it waits', a
   const [{ jobs }, type] = [client(), `{${name()}}index`];
   const settings = { fairnessInFlightMax: 2, dedupWindowMs: 5_000 };
   expect(await jobs.createType(type, settings)).toMatchObject({ ...settings, queue: jobQueueOf(type) });
-  const [runAt, options] = [new Date(Date.now() + 3_600_000), { priority: 8, orderingKey: 'o', fairnessKey: 'acme' }];
+  const startMs = Date.now();
+  const [runAt, options] = [new Date(startMs + 3_600_000), { priority: 8, orderingKey: 'o', fairnessKey: 'acme' }];
   const { id } = await jobs.run(type, 'old', { ...options, key: 'k', runAt });
   const delayed = await jobs.getRun(id, { withPayload: true });
   expect(delayed).toMatchObject({ ...options, waitingReason: 'delay', payload: 'old' });
-  expect(delayed.runAtMs).toBeCloseTo(runAt.getTime(), -3);
+  // The server converts the time to a delay, which starts later in the same call.
+  expect(Math.abs((delayed.runAtMs ?? 0) - runAt.getTime())).toBeLessThan(500 + Date.now() - startMs);
   expect(await jobs.run(type, 'new', { key: 'k', replace: true, delayMsMax: 1 })).toMatchObject({ replaced: true });
   expect((await failure(jobs.run(type, 1, { runAt: new Date(NaN) }))).code).toBe('INVALID_ARGUMENT');
 

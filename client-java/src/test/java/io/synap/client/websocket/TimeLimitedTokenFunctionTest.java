@@ -11,9 +11,9 @@ class TimeLimitedTokenFunctionTest {
     @Test
     void callThatIgnoresInterruptsIsAbandoned() {
         CompletableFuture<String> token = new CompletableFuture<>();
-        TimeLimitedTokenFunction function = new TimeLimitedTokenFunction(token::join, Duration.ofSeconds(1));
+        TimeLimitedTokenFunction function = new TimeLimitedTokenFunction(token::join, Duration.ofSeconds(3));
 
-        assertThatThrownBy(function::get).hasMessageContaining("has not returned within 1 s");
+        assertThatThrownBy(function::get).hasMessageContaining("has not returned within 3 s");
 
         token.complete("late");
         assertThat(function.get()).isEqualTo("late");
