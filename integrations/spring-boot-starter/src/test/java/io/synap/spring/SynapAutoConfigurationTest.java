@@ -27,7 +27,9 @@ import io.synap.client.work.PostponeException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import java.io.IOException;
-import java.net.ServerSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -491,33 +493,36 @@ final class SynapAutoConfigurationTest {
     }
 
     @Test
+    @SuppressWarnings("try") // The test releases the port early.
     void undeclaredListenersWaitForTheServerAndTheirQueue(@TempDir Path folder) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
-        String[] absent = {"--synap.key=", "--synap.endpoints=127.0.0.1:" + port, "--synap.deadline=1s"};
-        assertThatThrownBy(() -> application("late", TextListeners.class).run(absent))
-                .hasStackTraceContaining("NOT_CONNECTED");
+        // A bound socket accepts no connection, and no other process can take its port.
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            int port = reserved.getLocalPort();
+            String[] absent = {"--synap.key=", "--synap.endpoints=127.0.0.1:" + port, "--synap.deadline=1s"};
+            assertThatThrownBy(() -> application("late", TextListeners.class).run(absent))
+                    .hasStackTraceContaining("NOT_CONNECTED");
 
-        try (var context = application("late", TextListeners.class)
-                .properties("synap.listener.declare=false")
-                .run(absent)) {
-            assertThat(health(context).getStatus()).isEqualTo(Status.DOWN);
-            SynapServer late = SynapServer.start(SynapConfig.load(
-                    null, Map.of(), List.of("http.port=" + port, "resp.enabled=false", "persistence.dir=" + folder)));
-            try (SynapClient operator = SynapClient.over(late.transport(), new ClientOptions())) {
-                await().atMost(WAIT_MAX).until(() -> health(context).getStatus().equals(Status.UP));
-                operator.queues().blocking().create("late");
-                operator.queues().blocking().publish("late", "message");
-                operator.rooms().blocking().create("late");
-                operator.rooms().group("late", "g").blocking().configure(SharedGroupSettings.unchanged());
-                operator.rooms().blocking().publish("late", "event");
+            try (var context = application("late", TextListeners.class)
+                    .properties("synap.listener.declare=false")
+                    .run(absent)) {
+                assertThat(health(context).getStatus()).isEqualTo(Status.DOWN);
+                List<String> settings = List.of("http.port=" + port, "resp.enabled=false", "persistence.dir=" + folder);
+                reserved.close();
+                SynapServer late = SynapServer.start(SynapConfig.load(null, Map.of(), settings));
+                try (SynapClient operator = SynapClient.over(late.transport(), new ClientOptions())) {
+                    await().atMost(WAIT_MAX).until(() -> health(context).getStatus().equals(Status.UP));
+                    operator.queues().blocking().create("late");
+                    operator.queues().blocking().publish("late", "message");
+                    operator.rooms().blocking().create("late");
+                    operator.rooms().group("late", "g").blocking().configure(SharedGroupSettings.unchanged());
+                    operator.rooms().blocking().publish("late", "event");
 
-                awaitCalls(context, "message", "event");
-                context.stop();
-            } finally {
-                assertThat(late.close()).isTrue();
+                    awaitCalls(context, "message", "event");
+                    context.stop();
+                } finally {
+                    assertThat(late.close()).isTrue();
+                }
             }
         }
     }
