@@ -39,7 +39,7 @@ final class RoomRestartTest {
 
     private final List<Long> followed = Collections.synchronizedList(new ArrayList<>());
     private final List<String> unexpected = Collections.synchronizedList(new ArrayList<>());
-    private final List<Long> inOrder = Collections.synchronizedList(new ArrayList<>());
+    private final Set<Long> ordered = ConcurrentHashMap.newKeySet();
     private final Set<Long> shared = ConcurrentHashMap.newKeySet();
 
     /** With fsync=always, published events survive, and each subscriber receives them exactly once, without a gap. */
@@ -57,7 +57,7 @@ final class RoomRestartTest {
                     Worker _ = client.rooms()
                             .orderedWorker("ordered")
                             .listener(new WorkerListener() {})
-                            .handle(event -> inOrder.add(event.offset()));
+                            .handle(event -> ordered.add(event.offset()));
                     Worker _ = client.rooms()
                             .worker("events", "shared")
                             .lease(Duration.ofSeconds(2))
@@ -74,7 +74,7 @@ final class RoomRestartTest {
                 long published = rooms.info("events").nextOffset();
                 until(() -> followed.size() >= published);
                 until(() -> shared.size() == published);
-                until(() -> Set.copyOf(inOrder).size() == published);
+                until(() -> ordered.size() == published);
                 // Within its session the client has published nothing twice.
                 assertThat(published).isEqualTo(EVENTS);
             }
