@@ -375,7 +375,8 @@ final class QueueClientTest {
         assertThat(letters.redriveState("letters").diedAgain()).isZero();
         assertThat(letters.redrive("letters", List.of(3L, 77L)).done()).isEqualTo(1);
         assertThat(letters.discard("letters", List.of(4L)).isComplete()).isTrue();
-        until(() -> queues.stats("letters").ready() == 3);
+        until(() -> !letters.redriveState("letters").active());
+        assertThat(queues.stats("letters").ready()).isEqualTo(3);
         assertThat(letters.stopRedrive("letters")).isFalse();
         assertThat(letters.purge("letters")).isZero();
         assertThat(queues.purge("letters", PurgeScope.READY)).isEqualTo(3);

@@ -113,8 +113,10 @@ public final class ThreeVoterCluster extends TestCluster {
 
     /** Waits until all other nodes are linked to one leader. */
     public String leader() {
-        Eventually.until(() -> running().stream().anyMatch(this::leadsAll));
-        return running().stream().filter(this::leadsAll).findFirst().orElseThrow();
+        List<String> leaders = new ArrayList<>();
+        Eventually.until(
+                () -> leaders.addAll(running().stream().filter(this::leadsAll).toList()));
+        return leaders.getFirst();
     }
 
     private boolean leadsAll(String name) {

@@ -280,11 +280,12 @@ class ReplicationServerTest {
         Eventually.until(() -> List.of(
                         "master", 1L, List.of(List.of("127.0.0.1", Integer.toString(two.respPort()), "1")))
                 .equals(one.redis("ROLE")));
+        // An idle replica acknowledges once a second, so its lag is 1 just before that.
+        Eventually.until(() -> String.valueOf(one.redis("INFO", "replication"))
+                .contains("role:master\r\nconnected_slaves:1\r\nslave0:ip=127.0.0.1,port=" + two.respPort()
+                        + ",state=online,offset=1,lag=0\r\n"));
         assertThat((String) one.redis("INFO", "replication"))
-                .contains(
-                        "role:master\r\nconnected_slaves:1\r\nslave0:ip=127.0.0.1,port=" + two.respPort()
-                                + ",state=online,offset=1,lag=0\r\n",
-                        "master_repl_offset:1\r\nsecond_repl_offset:-1\r\n");
+                .contains("master_repl_offset:1\r\nsecond_repl_offset:-1\r\n");
         assertThat((String) two.redis("INFO", "replication"))
                 .contains(
                         "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + port + "\r\nmaster_link_status:up\r\n",

@@ -231,7 +231,7 @@ class ShardMigrationTest {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Long> resp = threads.submit(() -> {
                 long count = 0;
-                for (int group = 1; !over.get(); ) {
+                for (int group = 1; count == 0 || !over.get(); ) {
                     Object reply = groups.call(group, "INCR", "{b}resp");
                     if (reply instanceof String error && error.startsWith("MOVED")) {
                         group = 3 - group;
@@ -248,7 +248,7 @@ class ShardMigrationTest {
             });
             Future<Long> http = threads.submit(() -> {
                 long count = 0;
-                while (!over.get()) {
+                while (count == 0 || !over.get()) {
                     String command = "{\"command\":\"kv.incr\",\"payload\":{\"key\":\"{b}http\"}}";
                     assertThat(groups.post(1 + (int) (count % 2), "/command", command))
                             .contains("\"value\":" + ++count + ",");
