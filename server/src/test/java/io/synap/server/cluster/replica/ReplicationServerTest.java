@@ -432,14 +432,15 @@ class ReplicationServerTest {
         one = startServer(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
         followWithRedis();
         String large = "x".repeat(500_000);
-        for (int i = 0; i < 5; i++) {
+        // The replica needs five seconds for these values, and the shutdown waits for at most ten.
+        for (int i = 0; i < 10; i++) {
             assertThat(one.redis("SET", "large" + i, large)).isEqualTo("OK");
         }
-        assertThat(two.redis("EXISTS", "large4")).as("the rate is limited").isEqualTo(0L);
+        assertThat(two.redis("EXISTS", "large9")).as("the rate is limited").isEqualTo(0L);
 
         one.close();
 
-        assertThat(two.redis("EXISTS", "large4")).isEqualTo(1L);
+        assertThat(two.redis("EXISTS", "large9")).isEqualTo(1L);
     }
 
     @Test
