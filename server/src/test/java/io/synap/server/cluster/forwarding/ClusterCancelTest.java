@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.testkit.FaultProxy;
@@ -50,7 +51,7 @@ class ClusterCancelTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new ThreeVoterCluster(folder);
+        cluster = new ThreeVoterCluster(LongElectionTimeout::start, folder);
         other = cluster.addGroupWith("far");
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -58,6 +59,7 @@ class ClusterRespRelayTest {
                 .toList();
         for (int i = 0; i <= SPARE; i++) {
             members.add(TestServer.restarting(
+                    LongElectionTimeout::start,
                     folder.resolve("n" + i),
                     "persistence.segment_bytes=4mb",
                     "cluster.enabled=true",

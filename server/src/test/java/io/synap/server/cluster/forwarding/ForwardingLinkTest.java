@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.core.topology.MemberLinks.Event;
 import io.synap.server.testkit.FaultProxy;
 import io.synap.server.testkit.JsonWebSocketClient;
@@ -54,6 +55,7 @@ class ForwardingLinkTest {
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
         cluster = new ThreeVoterCluster(
+                LongElectionTimeout::start,
                 folder,
                 "cluster.reads=member",
                 "scripts.time_millis_max=13000",

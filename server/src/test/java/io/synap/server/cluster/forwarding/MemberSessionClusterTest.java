@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
@@ -64,7 +65,7 @@ class MemberSessionClusterTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new ThreeVoterCluster(folder, "server.event_loops=4");
+        cluster = new ThreeVoterCluster(LongElectionTimeout::start, folder, "server.event_loops=4");
     }
 
     @AfterAll

@@ -5,6 +5,7 @@ import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
@@ -37,7 +38,7 @@ class OvertakenRetryTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new ThreeVoterCluster(folder);
+        cluster = new ThreeVoterCluster(LongElectionTimeout::start, folder);
         other = cluster.addGroupWith("far");
     }
 

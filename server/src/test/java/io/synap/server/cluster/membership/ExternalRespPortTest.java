@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
@@ -37,7 +36,7 @@ final class ExternalRespPortTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new ThreeVoterCluster(SynapServer::start, folder, ExternalRespPortTest::settings);
+        cluster = new ThreeVoterCluster(LongElectionTimeout::start, folder, ExternalRespPortTest::settings);
     }
 
     @AfterAll

@@ -3,6 +3,7 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.cluster.membership.LongElectionTimeout;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import io.synap.server.testkit.ThreeVoterCluster;
@@ -25,7 +26,7 @@ class PubSubAcrossGroupsTest {
 
     @Test
     void messagesAreForwardedOnlyToGroupsWithSubscribers() throws Exception {
-        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(LongElectionTimeout::start, folder)) {
             List<String> followers = cluster.followers();
             TestServer follower = cluster.member(followers.getFirst());
             try (RespClient early = connect(follower)) {
