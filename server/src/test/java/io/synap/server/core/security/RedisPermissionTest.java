@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.server.Eventually;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountFixture;
@@ -390,6 +391,11 @@ class RedisPermissionTest {
             assertThat(admin.call("CLIENT", "KILL", "USER", "nobody"))
                     .asString()
                     .contains("No such user");
+            // The server may still list the closed connections of earlier tests.
+            Eventually.holds(() -> {
+                String list = String.valueOf(admin.call("CLIENT", "LIST"));
+                return list.indexOf(" user=other ") == list.lastIndexOf(" user=other ");
+            });
             assertThat(admin.call("CLIENT", "KILL", "USER", "other")).isEqualTo(1L);
             assertThatThrownBy(client::receive).isInstanceOf(IOException.class);
             assertThat(admin.call("PING")).isEqualTo("PONG");

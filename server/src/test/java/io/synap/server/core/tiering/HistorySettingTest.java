@@ -10,6 +10,7 @@ import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,6 +219,8 @@ class HistorySettingTest {
                 Eventually.until(() -> !server.store().missingOrDamagedFiles().isEmpty());
             }
 
+            // The writer releases the content shortly after the file is durable.
+            Eventually.holds(() -> server.redis.call("XRANGE", "r", "1", "1") instanceof RespClient.ErrorReply);
             assertThat(server.redis.call("XRANGE", "r", "1", "1"))
                     .asString()
                     .contains("history/" + file.getFileName())

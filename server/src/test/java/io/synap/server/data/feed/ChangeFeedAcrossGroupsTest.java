@@ -200,10 +200,17 @@ final class ChangeFeedAcrossGroupsTest {
         set("near", "near");
         String start = cursor(page(1, ""));
         groups.command(1, "kv.flushdb", "{}");
-        JsonNode page = page(2, "family=kv&cursor=" + start);
-        assertThat(page.findValuesAsText("operation")).containsExactly("flushed", "flushed");
+        List<String> operations = new ArrayList<>();
         List<Integer> shards = new ArrayList<>();
-        page.findValues("shards").forEach(list -> list.forEach(shard -> shards.add(shard.asInt())));
+        // A page ends early when its search runs out of time.
+        String next = start;
+        for (int i = 0; operations.size() < 2 && i < 20; i++) {
+            JsonNode page = page(2, "family=kv&cursor=" + next);
+            operations.addAll(page.findValuesAsText("operation"));
+            page.findValues("shards").forEach(list -> list.forEach(shard -> shards.add(shard.asInt())));
+            next = cursor(page);
+        }
+        assertThat(operations).containsExactly("flushed", "flushed");
         assertThat(shards)
                 .doesNotHaveDuplicates()
                 .contains(TestCluster.shardOf("flushed"), TestCluster.shardOf("near"));

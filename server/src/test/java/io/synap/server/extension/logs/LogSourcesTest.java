@@ -391,8 +391,8 @@ class LogSourcesTest {
             server = second;
             awaitBodies("one", "two");
             awaitReason("s", "logs.allowed_ports");
-            assertThat(second.store().counters().runningSources).hasValue(1);
-            assertThat(second.store().counters().failingSources).hasValue(1);
+            until(() -> assertThat(second.store().counters().runningSources).hasValue(1));
+            until(() -> assertThat(second.store().counters().failingSources).hasValue(1));
         }
     }
 
