@@ -44,7 +44,7 @@ public final class TestServer implements AutoCloseable {
     private static final Pattern HTTP_ADDRESS = Pattern.compile(".*http=(\\S+).*");
 
     /** Most tests write sequentially. Those of durability set their policy, or start a server from a configuration. */
-    private static final String NO_FSYNC_WAIT = "persistence.fsync=everysec";
+    public static final String NO_FSYNC_WAIT = "persistence.fsync=everysec";
 
     /** The members of tests have accounts, and mostly no certificates. */
     public static final String TRUST_LOCAL_USERS = "cluster.trust_local_users=true";

@@ -12,6 +12,7 @@ import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class HistoryCleanupTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void filesOfDeadLettersAreRewrittenAndDeletedOnAFullDisk(boolean isOtherMember) throws IOException {
-        try (HistoryServer server = new HistoryServer(data)) {
+        try (HistoryServer server = new HistoryServer(data, TestServer.NO_FSYNC_WAIT)) {
             List<Path> files = sealTwoFiles(server);
             BlockingSharedGroup<String> group = rejectEveryHundredth(server);
             if (isOtherMember) {
@@ -61,7 +62,7 @@ class HistoryCleanupTest {
 
     @Test
     void missingFileDoesNotBlockTheRewriteOfLaterFiles() throws IOException {
-        try (HistoryServer server = new HistoryServer(data)) {
+        try (HistoryServer server = new HistoryServer(data, TestServer.NO_FSYNC_WAIT)) {
             List<Path> files = sealTwoFiles(server);
             var _ = rejectEveryHundredth(server);
             Files.delete(files.getFirst());
@@ -78,7 +79,7 @@ class HistoryCleanupTest {
 
     @Test
     void onlySparseFilesAreRewrittenEarlyOnAFullDisk() throws IOException {
-        try (HistoryServer server = new HistoryServer(data)) {
+        try (HistoryServer server = new HistoryServer(data, TestServer.NO_FSYNC_WAIT)) {
             List<Path> files = sealTwoFiles(server);
             fillDisk(server);
 
@@ -96,7 +97,7 @@ class HistoryCleanupTest {
     @ParameterizedTest
     @ValueSource(strings = {"{r}copy", "copy"})
     void fileThatACopySharesIsNotRewrittenOnAFullDisk(String copy) throws IOException {
-        try (HistoryServer server = new HistoryServer(data)) {
+        try (HistoryServer server = new HistoryServer(data, TestServer.NO_FSYNC_WAIT)) {
             List<Path> files = sealTwoFiles(server);
             assertThat(server.redis.call("COPY", "r", copy)).isEqualTo(1L);
             // The copy keeps only the first file.
@@ -118,7 +119,8 @@ class HistoryCleanupTest {
 
     @Test
     void roomThatFillsTheMemoryCanGetHistory() throws IOException {
-        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {
+        try (HistoryServer server = new HistoryServer(
+                data, "memory.max=16mb", "memory.messages_percent_max=10", TestServer.NO_FSYNC_WAIT)) {
             int count = 0;
             while (server.append("r", count) instanceof String) {
                 count++;
@@ -133,7 +135,7 @@ class HistoryCleanupTest {
     @Test
     void doctorNamesTheRoomsAndOffsetsOfLostFiles() throws IOException {
         List<Path> files;
-        try (HistoryServer server = new HistoryServer(data)) {
+        try (HistoryServer server = new HistoryServer(data, TestServer.NO_FSYNC_WAIT)) {
             files = sealTwoFiles(server);
             var _ = rejectEveryHundredth(server);
             server.redis.call("SAVE");

@@ -222,7 +222,11 @@ class HistoryLimitsTest {
     @Timeout(30)
     void writesTimeOutWithOomWhenTheDiskHangs() throws IOException {
         try (HistoryServer server = new HistoryServer(
-                data, "memory.max=16mb", "memory.policy=noeviction", "persistence.history.read_timeout_millis=1")) {
+                data,
+                "memory.max=16mb",
+                "memory.policy=noeviction",
+                "persistence.history.read_timeout_millis=1",
+                TestServer.NO_FSYNC_WAIT)) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             CompletableFuture<Void> disk = new CompletableFuture<>();
             server.store().addWriteProgressListener(disk::join);

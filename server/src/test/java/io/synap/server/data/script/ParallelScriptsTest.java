@@ -58,6 +58,7 @@ class ParallelScriptsTest {
 
     ParallelScriptsTest() throws IOException {
         server.scripts().allowUndeclaredKeys(false);
+        server.scripts().setLimits(new ScriptLimits(90_000, 90_000, ScriptLimits.DEFAULTS.bytesMax()));
         server.node().longScriptLocks().setBusyTimeoutMillis(90_000);
     }
 

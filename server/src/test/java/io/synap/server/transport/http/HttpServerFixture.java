@@ -96,6 +96,14 @@ final class HttpServerFixture implements AutoCloseable {
 
     static final CommandLimits CALL_LIMITS = new CommandLimits(2_000, 60_000, 1_100, 1_000, 32 * 1024 * 1024);
 
+    /** With these limits, a command never gives up waiting for log capacity or reply memory. */
+    static final CommandLimits NO_CAPACITY_TIMEOUT = new CommandLimits(
+            NEVER_MILLIS,
+            CALL_LIMITS.waitMillisMax(),
+            CALL_LIMITS.batchMax(),
+            CALL_LIMITS.listMax(),
+            CALL_LIMITS.replyBytesMax());
+
     static final QueueLimits QUEUE_LIMITS = new QueueLimits(64 * 1024, 100);
     static final TopicLimits TOPIC_LIMITS = new TopicLimits(64, 200, 40, 5);
 
@@ -164,7 +172,24 @@ final class HttpServerFixture implements AutoCloseable {
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
-                events);
+                events,
+                CALL_LIMITS);
+    }
+
+    /** A server with other limits for commands. */
+    HttpServerFixture(CommandLimits commandLimits) {
+        this(
+                LIMITS,
+                newEngine(),
+                null,
+                false,
+                WebSocketSettings.DEFAULTS,
+                loopback(),
+                TrustedProxies.NONE,
+                AccessControl.OPEN,
+                ListenerTls.NONE,
+                EVENTS,
+                commandLimits);
     }
 
     /** A server for the pages of these origins. */
@@ -179,7 +204,8 @@ final class HttpServerFixture implements AutoCloseable {
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
-                EVENTS);
+                EVENTS,
+                CALL_LIMITS);
     }
 
     /** A server behind proxies. */
@@ -194,7 +220,8 @@ final class HttpServerFixture implements AutoCloseable {
                 proxies,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
-                EVENTS);
+                EVENTS,
+                CALL_LIMITS);
     }
 
     /** A server that asks this who may execute what. */
@@ -218,7 +245,8 @@ final class HttpServerFixture implements AutoCloseable {
                 TrustedProxies.NONE,
                 accessControl,
                 tls,
-                EVENTS);
+                EVENTS,
+                CALL_LIMITS);
     }
 
     private static CorsOriginGuard loopback() {
@@ -241,7 +269,8 @@ final class HttpServerFixture implements AutoCloseable {
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
-                EVENTS);
+                EVENTS,
+                kept == null ? CALL_LIMITS : NO_CAPACITY_TIMEOUT);
     }
 
     private HttpServerFixture(
@@ -254,7 +283,8 @@ final class HttpServerFixture implements AutoCloseable {
             TrustedProxies proxies,
             AccessControl accessControl,
             ListenerTls tls,
-            SseLimits events) {
+            SseLimits events,
+            CommandLimits commandLimits) {
         this.engine = engine;
         this.kept = kept;
         majority = kept == null && (gated || DelayedQuorum.EVERYWHERE) ? new DelayedQuorum.OfNode(engine) : null;
@@ -270,7 +300,7 @@ final class HttpServerFixture implements AutoCloseable {
                 node, gated && majority != null ? majority.persistence() : kept, ChangeFeedLimits.DEFAULTS);
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(webSockets.buffersBytesMax());
         logs = logs(node);
-        handlerDependencies = services(node, accessControl, feed, admin, pubSub, logs);
+        handlerDependencies = services(node, accessControl, commandLimits, feed, admin, pubSub, logs);
         logs.open(handlerDependencies, AuditLog.NONE, vertx, false);
         McpLongPollRegistry longPolls = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
@@ -316,6 +346,7 @@ final class HttpServerFixture implements AutoCloseable {
     static HandlerDependencies services(
             DataNode node,
             AccessControl accessControl,
+            CommandLimits commandLimits,
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
@@ -323,7 +354,7 @@ final class HttpServerFixture implements AutoCloseable {
         return new HandlerDependencies(
                 node,
                 accessControl,
-                CALL_LIMITS,
+                commandLimits,
                 StreamLimits.DEFAULTS,
                 QUEUE_LIMITS,
                 TOPIC_LIMITS,

@@ -25,14 +25,28 @@ class ReplyMemoryTest {
             65_536, 65_536, 64, 16_384, 65_536, HttpServerFixture.NEVER_MILLIS, HttpServerFixture.NEVER_MILLIS, 100, 0);
 
     @Test
-    void popWaitsOrFailsWithoutDataLossWhenReplyMemoryIsExhausted() {
+    void popFailsWithoutDataLossWhenReplyMemoryStaysExhausted() {
         try (HttpServerFixture server = new HttpServerFixture()) {
+            server.ask("POST /api/v1/command", command("list.rpush", "{'key':'l','values':['first']}"));
+            String pop = command("list.lpop", "{'key':'l'}");
+            server.unreadResponses.adjust(ALL);
+            try {
+                assertThat(server.ask("POST /api/v1/command", pop)).contains("OVERLOADED");
+            } finally {
+                server.unreadResponses.adjust(-ALL);
+            }
+            assertThat(server.ask("POST /api/v1/command", pop)).contains("first");
+        }
+    }
+
+    @Test
+    void popWaitsWhileReplyMemoryIsExhausted() {
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.NO_CAPACITY_TIMEOUT)) {
             server.ask("POST /api/v1/command", command("list.rpush", "{'key':'l','values':['first']}"));
             String pop = command("list.lpop", "{'key':'l'}");
             CompletableFuture<HttpResponse<String>> waiting;
             server.unreadResponses.adjust(ALL);
             try {
-                assertThat(server.ask("POST /api/v1/command", pop)).contains("OVERLOADED");
                 waiting = server.sendAsync("POST /api/v1/command", pop, HttpResponse.BodyHandlers.ofString());
                 assertThat(server.send("PUT /api/v1/kv/small", "1").statusCode())
                         .isEqualTo(201);
@@ -103,7 +117,7 @@ class ReplyMemoryTest {
 
     @Test
     void delayedReadOfALargeValueResumesWhileTheBudgetIsStillNearlyFull() throws IOException {
-        try (HttpServerFixture server = new HttpServerFixture();
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.NO_CAPACITY_TIMEOUT);
                 Socket client = server.connect()) {
             server.send("PUT /api/v1/kv/k", "v".repeat(100_000));
             server.downloads.adjust(server.downloads.freeBytes() + 1);

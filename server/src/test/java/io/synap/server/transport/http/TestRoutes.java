@@ -52,7 +52,13 @@ public final class TestRoutes {
         return new EventLoopHandlers(
                 executor,
                 HttpServerFixture.services(
-                        node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, HttpServerFixture.logs(node)),
+                        node,
+                        AccessControl.OPEN,
+                        HttpServerFixture.CALL_LIMITS,
+                        feed,
+                        new FakeAdmin(),
+                        pubSub,
+                        HttpServerFixture.logs(node)),
                 CommandMetricsRecorder.NONE);
     }
 
