@@ -19,7 +19,7 @@ export interface Server {
   stop(): Promise<void>;
   /** Ends the server with SIGKILL and keeps its data. */
   kill(): Promise<void>;
-  /** Starts the server with the same ports and data. If it is running, it is stopped first. */
+  /** Starts the server with the same URL and data, and a new RESP port. If it is running, it is stopped first. */
   restart(): Promise<void>;
 }
 
@@ -32,8 +32,8 @@ export async function startServer({ args = [], env = {} }: ServerOptions = {}): 
   let child: ChildProcess;
   const killAtExit = () => child.kill('SIGKILL');
 
-  function start(httpPort: number, respPort: number): Promise<[number, number]> {
-    const ports = ['--http-port', String(httpPort), '--resp-port', String(respPort)];
+  function start(httpPort: number): Promise<[number, number]> {
+    const ports = ['--http-port', String(httpPort), '--resp-port', '0'];
     child = spawn(process.env.TEST_SERVER || join(CHECKOUT, 'synap'), ['server', '--data', data, ...ports, ...args], {
       cwd: CHECKOUT,
       env: { ...process.env, ...env },
@@ -53,11 +53,11 @@ export async function startServer({ args = [], env = {} }: ServerOptions = {}): 
     await rm(data, { recursive: true, force: true });
   }
 
-  const [httpPort, respPort] = await start(0, 0).catch(async (error: unknown) => {
+  const [httpPort, respPort] = await start(0).catch(async (error: unknown) => {
     await stop();
     throw error;
   });
-  return {
+  const server: Server = {
     url: `http://127.0.0.1:${httpPort}`,
     respPort,
     data,
@@ -65,9 +65,10 @@ export async function startServer({ args = [], env = {} }: ServerOptions = {}): 
     kill: () => end('SIGKILL'),
     async restart() {
       await end('SIGTERM');
-      await start(httpPort, respPort);
+      [, server.respPort] = await start(httpPort);
     },
   };
+  return server;
 }
 
 function portsOf(child: ChildProcess): Promise<[number, number]> {
