@@ -101,7 +101,7 @@ final class CommandEnvelopeTest {
             kv.set {'key':'k','value':'v'}                            -> {'success':true,'key':'k','written':true,'version':#}
             key.randomkey {}                                          -> {'key':'k'}
             limit.take {'key':'r','rate':2,'burst':3,'quantity':4}    -> {'allowed':false,'limit':3,'remaining':3,'retry_after_ms':-1,'reset_after_ms':0}
-            limit.take {'key':'r','rate':2,'burst':3}                 -> {'allowed':true,'limit':3,'remaining':2,'retry_after_ms':0,'reset_after_ms':500}
+            limit.take {'key':'r','rate':2,'period_ms':1000000}       -> {'allowed':true,'limit':2,'remaining':1,'retry_after_ms':0,'reset_after_ms':500000}
             kv.del {'key':'r'}                                        -> {'deleted':true,'key':'r'}
             key.exists {'key':'k'}                                    -> {'key':'k','exists':true}
             key.rename {'source':'k','destination':'l'}               -> {'success':true,'source':'k','destination':'l'}
@@ -110,6 +110,7 @@ final class CommandEnvelopeTest {
             key.copy {'source':'l','destination':'m','replace':true}  -> {'success':true,'source':'l','destination':'m'}
             key.renamenx {'source':'l','destination':'m'}             -> KEY_EXISTS
             key.rename {'source':'no','destination':'m'}              -> KEY_NOT_FOUND
+            limit.take {'key':'limiter','rate':2,'burst':3}           -> {'allowed':true,'limit':3,'remaining':2,'retry_after_ms':0,'reset_after_ms':500}
             """);
     }
 

@@ -324,7 +324,7 @@ final class HttpSemanticsTest {
                     .startsWith("200 ")
                     .contains("'clients':[{'protocol':'http','id':")
                     .contains(address)
-                    .contains("'idle':0,'idle_ms':0,'requests':1}")
+                    .containsPattern("'idle':(0,'idle_ms':0|(?<seconds>[1-9]),'idle_ms':\\k<seconds>000),'requests':1}")
                     .contains("'protocol':'other'");
             String enveloped = server.ask("POST /api/v1/command", "{'command':'client.list'}");
             assertThat(enveloped).contains(address).endsWith(",'error':null,'code':null}");

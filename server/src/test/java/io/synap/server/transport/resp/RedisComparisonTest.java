@@ -169,12 +169,20 @@ public class RedisComparisonTest {
         try (RawRespConnection ours = new RawRespConnection(server.port());
                 RawRespConnection theirs = new RawRespConnection(redisPort)) {
             hello(ours, theirs, version);
+            long startNanos = System.nanoTime();
             for (int i = 0; i < commands.size(); i++) {
                 List<String> command = commands.get(i);
                 String expected = theirs.call(command.toArray(String[]::new));
                 String actual = ours.call(command.toArray(String[]::new));
-                // Masking takes longer than the command.
-                if (!actual.equals(expected)) {
+                if (command.getFirst().equals("ttl") && expected.matches(":[1-9]\\d*\r\n")) {
+                    // Our key got its expiry after theirs, and our server is asked between two readings of theirs.
+                    long laterSeconds = number(theirs.call(command.toArray(String[]::new)));
+                    long elapsedSeconds = Math.round((System.nanoTime() - startNanos) / 1e9);
+                    assertThat(number(actual))
+                            .as("RESP%d, command %d: %s", version, i, command)
+                            .isBetween(laterSeconds, number(expected) + elapsedSeconds);
+                } else if (!actual.equals(expected)) {
+                    // Masking takes longer than the command.
                     assertThat(masked(actual))
                             .as("RESP%d, seed %d, command %d: %s", version, SEED, i, command)
                             .isEqualTo(masked(expected));
@@ -184,6 +192,10 @@ public class RedisComparisonTest {
                 }
             }
         }
+    }
+
+    private static long number(String reply) {
+        return Long.parseLong(reply.strip().substring(1));
     }
 
     /**
