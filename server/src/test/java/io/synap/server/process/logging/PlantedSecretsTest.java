@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.Eventually;
 import io.synap.server.core.logging.FakeLogCollector;
 import io.synap.server.process.ServerProcess;
 import io.synap.server.testkit.RespClient;
@@ -75,6 +76,9 @@ class PlantedSecretsTest {
                 for (String each : List.of("SLOWLOG GET 1000", "CONFIG GET *", "CLIENT LIST", "INFO all", "ACL LIST")) {
                     shown.put(each, String.valueOf(client.call(each.split(" ", -1))));
                 }
+                // Another thread logs the audit events.
+                Eventually.holds(() -> String.valueOf(client.call("XRANGE", "synap-audit", "-", "+"))
+                        .contains("login"));
                 shown.put("audit", String.valueOf(client.call("XRANGE", "synap-audit", "-", "+")));
             }
             for (String path :

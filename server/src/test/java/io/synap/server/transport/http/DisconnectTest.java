@@ -3,10 +3,12 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.server.Eventually;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -45,11 +47,12 @@ class DisconnectTest {
 
     @Test
     void redisClientCanBeDisconnectedThroughTheRestApi() throws Exception {
-        try (RespClient client = new RespClient(server.respPort())) {
+        try (RespClient client = new RespClient(server.respPort(), 30_000)) {
             String id = String.valueOf(client.call("CLIENT", "ID"));
             assertThat(delete(id).statusCode()).isEqualTo(200);
-            assertThatThrownBy(() -> client.call("PING")).isInstanceOf(IOException.class);
-            assertThat(delete(id).statusCode()).isEqualTo(404);
+            assertThatThrownBy(client::receive).isInstanceOf(EOFException.class);
+            // The client leaves the registry after its socket has closed.
+            Eventually.holds(() -> delete(id).statusCode() == 404);
             assertThat(delete("x").statusCode()).isEqualTo(400);
         }
     }
@@ -111,11 +114,11 @@ class DisconnectTest {
         return http.send(TestRequest.to("http://" + address + "/clients/" + id).delete());
     }
 
-    /** Returns the id of the only connection whose description matches the pattern. */
-    private String idOf(String fact) throws Exception {
-        String all = http.send(TestRequest.to("http://" + address + "/clients")).body();
-        Matcher matcher = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher(all);
-        assertThat(matcher.find()).as(all).isTrue();
+    /** Returns the id of the only connection whose description matches. A WebSocket is listed after its handshake. */
+    private String idOf(String fact) {
+        TestRequest list = TestRequest.to("http://" + address + "/clients");
+        Matcher matcher = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher("");
+        Eventually.holds(() -> matcher.reset(http.send(list).body()).find());
         return matcher.group(1);
     }
 }

@@ -126,6 +126,9 @@ class Http2Test {
 
     @Test
     void requestsOnOneConnectionCanAuthenticateAsDifferentUsers() {
+        // The connection of the previous test closes asynchronously.
+        Eventually.until(
+                () -> ask("GET", "/api/v1/clients", basic("root"), "").body().contains("\"count\":2,"));
         CompletableFuture<HttpResponse<String>> waiting = begin(request("POST", RECEIVE, key, WAIT));
         server.awaitWaiters(1);
         String token = "Bearer " + lab.token("anna");

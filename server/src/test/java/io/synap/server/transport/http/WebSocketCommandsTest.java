@@ -265,6 +265,8 @@ final class WebSocketCommandsTest {
                 RawWebSocketClient good = RawWebSocketClient.open(server, "/ws")) {
             good.ask("kv.set", "{'key':'k','value':'" + "x".repeat(15_000) + "'}");
             try (RawWebSocketClient slow = RawWebSocketClient.openNarrow(server.port(), "/ws")) {
+                // The list lacks a connection for a moment after its handshake.
+                assertThat(slow.ask("client.list", "{}")).contains("'count':3");
                 Thread sender = Thread.ofVirtual().start(() -> askMuch(slow));
                 Eventually.holds(() -> !good.ask("client.list", "{}").contains("'count':3"));
                 slow.drop();

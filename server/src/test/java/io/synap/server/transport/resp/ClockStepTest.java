@@ -66,7 +66,7 @@ final class ClockStepTest {
             String second = String.valueOf(client.call("XADD", "room", "*", "n", "2"));
             assertThat(String.valueOf(client.call("XRANGE", "room", "(" + first, "+")))
                     .contains(second);
-            assertThat(expiry.expired()).isPositive();
+            Eventually.until(() -> expiry.expired() > 0);
         }
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
@@ -132,7 +133,7 @@ class ClientPauseTest {
             while (clients.lines().filter(line -> line.contains("id=")).count() != 1) {
                 clients = other.call("CLIENT", "LIST");
             }
-            assertThat(server.server().connectionCount()).isEqualTo(1);
+            Eventually.until(() -> server.server().connectionCount() == 1);
             assertThat(other.call("CLIENT", "UNPAUSE")).isEqualTo("+OK\r\n");
         }
     }
