@@ -2,13 +2,20 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
+import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -50,13 +57,21 @@ class LongCommandsTest {
         return all("XDEL", KEYS + 1, i -> i == 0 ? ROOM : "1-" + i);
     }
 
-    /** Returns the number of events that are left. */
-    private static long awaitFirstRemoval(RawRespConnection client) throws IOException {
-        long left;
-        do {
-            left = Long.parseLong(client.call("XLEN", ROOM).substring(1).strip());
-        } while (left == KEYS);
-        return left;
+    /** Locks the shard of the room, so that a command on it cannot end while the test prepares its next step. */
+    private static Closeable lockRoom(RespTestServer target) {
+        Shard shard = target.node().engine().shard(HashSlots.shardOf(ROOM.getBytes(StandardCharsets.UTF_8)));
+        shard.lock();
+        return shard::unlock;
+    }
+
+    /** Waits until the event loop executes a command that is blocked by {@link #lockRoom}. */
+    private static void awaitLoopAtLock() {
+        List<String> classes = List.of(RespEventLoop.class.getName(), ShardLock.class.getName());
+        Eventually.untilAskingRarely(() -> Thread.getAllStackTraces().values().stream()
+                .anyMatch(stack -> Arrays.stream(stack)
+                        .map(StackTraceElement::getClassName)
+                        .toList()
+                        .containsAll(classes)));
     }
 
     private static long eventCount(RespTestServer target) {
@@ -86,8 +101,13 @@ class LongCommandsTest {
         try (RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
             addEvents(client);
-            client.send(removeEvents() + "PING\r\n");
-            assertThat(awaitFirstRemoval(other)).isPositive();
+            assertThat(other.call("XLEN", ROOM)).isEqualTo(":" + KEYS + "\r\n");
+            try (Closeable _ = lockRoom(server)) {
+                client.send(removeEvents() + "PING\r\n");
+                awaitLoopAtLock();
+                other.send("XLEN " + ROOM + "\r\n");
+            }
+            assertThat(Integer.parseInt(other.reply().substring(1).strip())).isBetween(1, KEYS - 1);
             assertThat(client.reply()).isEqualTo(":" + KEYS + "\r\n");
             assertThat(client.reply()).isEqualTo("+PONG\r\n");
         }
@@ -98,8 +118,10 @@ class LongCommandsTest {
         try (RawRespConnection other = new RawRespConnection(server.port())) {
             try (RawRespConnection client = new RawRespConnection(server.port())) {
                 addEvents(client);
-                client.send(removeEvents());
-                var _ = awaitFirstRemoval(other);
+                try (Closeable _ = lockRoom(server)) {
+                    client.send(removeEvents());
+                    awaitLoopAtLock();
+                }
             }
             Eventually.until(() -> eventCount(server) == 0);
             assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
@@ -121,10 +143,12 @@ class LongCommandsTest {
             try (RawRespConnection client = new RawRespConnection(strict.port(), 4 * 1024)) {
                 assertThat(client.call("HELLO", "3")).startsWith("%");
                 assertThat(client.call("SUBSCRIBE", "news")).startsWith(">");
-                client.send(removeEvents());
-                var _ = awaitFirstRemoval(other);
-                for (RawRespConnection each : publishers) {
-                    each.send(publish.substring(last));
+                try (Closeable _ = lockRoom(strict)) {
+                    client.send(removeEvents());
+                    awaitLoopAtLock();
+                    for (RawRespConnection each : publishers) {
+                        each.send(publish.substring(last));
+                    }
                 }
                 for (RawRespConnection each : publishers) {
                     assertThat(each.reply()).isEqualTo(":1\r\n");
@@ -144,14 +168,17 @@ class LongCommandsTest {
 
     @Test
     void shutdownHaltsARunningXdel() throws IOException {
-        try (RawRespConnection other = new RawRespConnection(server.port());
-                RawRespConnection client = new RawRespConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             addEvents(client);
-            client.send(removeEvents());
-            var _ = awaitFirstRemoval(other);
-            server.server().stop().toCompletionStage().toCompletableFuture().join();
+            CompletableFuture<Void> stopped;
+            try (Closeable _ = lockRoom(server)) {
+                client.send(removeEvents());
+                awaitLoopAtLock();
+                stopped = server.server().stop().toCompletionStage().toCompletableFuture();
+            }
+            stopped.join();
             long left = eventCount(server);
-            assertThat(left).isPositive();
+            assertThat(left).isBetween(1L, KEYS - 1L);
             server.stop();
             assertThat(eventCount(server)).isEqualTo(left);
         }
