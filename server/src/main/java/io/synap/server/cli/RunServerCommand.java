@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.server.config.ContainerMemory;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.LogFormat;
 import io.synap.server.config.SynapConfig;
@@ -117,7 +118,9 @@ final class RunServerCommand implements Callable<Integer> {
     private void startMemoryGuard() {
         LongSupplier processBytes = () -> {
             SynapServer current = running;
-            return ProcessMetrics.anonymousBytes() + (current == null ? 0 : current.freeRespBufferBytes());
+            return ProcessMetrics.anonymousBytes()
+                    + ContainerMemory.kernelSocketBytes()
+                    + (current == null ? 0 : current.freeRespBufferBytes());
         };
         new ProcessMemoryGuard(processBytes, ProcessMetrics::memoryLimitBytes).start(() -> {
             SynapServer current = running;

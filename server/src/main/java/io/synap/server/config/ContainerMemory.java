@@ -3,9 +3,10 @@ package io.synap.server.config;
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.util.List;
 
-/** Derives {@code memory.max: auto} from the memory of the container or machine. Stateless. */
+/** Derives {@code memory.max: auto} from the memory of the container or machine. Thread-safe. */
 public final class ContainerMemory {
     /** The minimum of {@code memory.max}. */
     static final long BUDGET_BYTES_MIN = 16L << 20;
@@ -36,6 +37,9 @@ public final class ContainerMemory {
     /** The classes and threads of Hazelcast. */
     private static final long GRID_BYTES = 32L << 20;
 
+    private static final CgroupMemory CGROUP =
+            new CgroupMemory(Path.of("/proc/self/cgroup"), Path.of("/sys/fs/cgroup"));
+
     private ContainerMemory() {}
 
     /**
@@ -53,8 +57,15 @@ public final class ContainerMemory {
     }
 
     /** Returns the total memory, within the limits of cgroups v1 and v2. */
-    static long totalBytes() {
-        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    public static long totalBytes() {
+        // The JDK also finds a cgroup that is mounted elsewhere.
+        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        return Math.min(system.getTotalMemorySize(), CGROUP.limitBytes());
+    }
+
+    /** Returns the memory of the kernel's socket buffers that counts against {@link #totalBytes}; 0 if unknown. */
+    public static long kernelSocketBytes() {
+        return CGROUP.socketBytes();
     }
 
     private static long budgetBytes(long totalBytes, boolean isClusterMember) {

@@ -3,6 +3,7 @@ package io.synap.server.core.metrics;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
+import io.synap.server.config.ContainerMemory;
 import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -88,8 +89,7 @@ public final class ProcessMetrics implements MetricSource {
     /** The memory of the container, or of a machine without swap. Otherwise, or if it is unknown, 0. */
     public static long memoryLimitBytes() {
         long machineBytes = readBytes(MEMINFO, "MemTotal:");
-        long totalBytes =
-                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+        long totalBytes = ContainerMemory.totalBytes();
         boolean isLimit = totalBytes < machineBytes || (machineBytes > 0 && readBytes(MEMINFO, "SwapTotal:") == 0);
         return isLimit ? totalBytes : 0;
     }

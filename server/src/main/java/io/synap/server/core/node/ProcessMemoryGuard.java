@@ -48,8 +48,9 @@ public final class ProcessMemoryGuard {
     private boolean hasWarned;
 
     /**
-     * @param processBytes the resident memory that the kernel cannot drop, and what buffers may add between two checks
-     * @param processLimitBytes the size at which the kernel kills the process; 0 if there is none
+     * @param processBytes the memory that the kernel cannot drop, including its socket buffers, and
+     *     what buffers may add between two checks
+     * @param processLimitBytes the size at which the kernel throttles or kills the process; 0 if there is none
      */
     public ProcessMemoryGuard(LongSupplier processBytes, LongSupplier processLimitBytes) {
         this.processBytes = processBytes;

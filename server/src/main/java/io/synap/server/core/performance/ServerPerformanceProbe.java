@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.replication.NodePersistence;
+import io.synap.server.config.ContainerMemory;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.metrics.HistogramSnapshot;
 import io.synap.server.core.metrics.MetricSourceRegistry;
@@ -79,8 +80,7 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
                         Runtime.getRuntime().availableProcessors(),
                         Math.max(0, system.getProcessCpuTime()),
                         loopThreads.stream().map(threads::getThreadCpuTime).toList()),
-                // The JVM reports the container's memory limit, if there is one.
-                new Usage(ProcessMetrics.residentBytes(), system.getTotalMemorySize()),
+                new Usage(ProcessMetrics.residentBytes(), ContainerMemory.totalBytes()),
                 showsMessages ? messages : allData,
                 evictsKeys && !showsMessages,
                 persistence.map(ServerPerformanceProbe::disk).orElse(Usage.NONE));

@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.oplog.EncodedOperation;
+import io.synap.server.config.ContainerMemory;
 import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.metrics.ProcessMetrics;
@@ -187,9 +188,7 @@ final class RespInfoCommand {
         lines.put("allocator_allocated", node.engine().reservedBytes());
         lines.put("java_heap_used", runtime.totalMemory() - runtime.freeMemory());
         lines.put("java_heap_max", runtime.maxMemory());
-        if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
-            lines.put("total_system_memory", system.getTotalMemorySize());
-        }
+        lines.put("total_system_memory", ContainerMemory.totalBytes());
         lines.put("number_of_cached_scripts", shared.handlers().cachedScripts());
         lines.put("maxmemory", max);
         lines.put("maxmemory_human", formatMebibytes(max));
