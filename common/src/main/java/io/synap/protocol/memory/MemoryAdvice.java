@@ -16,7 +16,10 @@ import java.util.Locale;
 public final class MemoryAdvice {
     private static final boolean MAC =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("mac");
-    private static final int DONTNEED = 4;
+
+    /** MADV_FREE on macOS, MADV_DONTNEED on Linux. On macOS, MADV_DONTNEED keeps the content, and so frees nothing. */
+    private static final int DISCARD = MAC ? 5 : 4;
+
     private static final int HUGEPAGE = 14;
     private static final int NOHUGEPAGE = 15;
 
@@ -31,14 +34,14 @@ public final class MemoryAdvice {
     private MemoryAdvice() {}
 
     /**
-     * Returns the physical pages within a range to the operating system, and keeps the addresses. Each byte of the range keeps its
-     * value or becomes 0.
+     * Returns the physical pages within a range to the operating system, and keeps the addresses. Linux takes them at once, and
+     * macOS when it needs memory. Until a page is written again, each of its bytes keeps its value or becomes 0.
      */
     public static void discard(long address, long bytes) {
         long start = (address + PAGE_BYTES - 1) & -PAGE_BYTES;
         long end = (address + bytes) & -PAGE_BYTES;
         if (start < end) {
-            advise(start, end - start, DONTNEED);
+            advise(start, end - start, DISCARD);
         }
     }
 

@@ -14,7 +14,7 @@ final class MemoryAdviceTest {
     private static final int PAGE = 1 << 16;
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(OS.LINUX) // macOS discards the pages only when it needs memory.
     void madviseDiscardsOnlyMemoryPagesLyingFullyInsideTheRange() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate(4 * PAGE, PAGE).fill((byte) 1);
@@ -27,6 +27,18 @@ final class MemoryAdviceTest {
             Arrays.fill(expected, PAGE, 2 * PAGE, (byte) 0);
             assertThat(Arrays.mismatch(memory.toArray(ValueLayout.JAVA_BYTE), expected))
                     .isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void discardedPagesCanBeWrittenAgain() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment memory = arena.allocate(3 * PAGE, PAGE).fill((byte) 1);
+
+            MemoryAdvice.discard(memory.address() + PAGE, PAGE);
+            var _ = memory.asSlice(PAGE, PAGE).fill((byte) 1);
+
+            assertThat(memory.toArray(ValueLayout.JAVA_BYTE)).containsOnly(1);
         }
     }
 }

@@ -12,8 +12,10 @@ import java.lang.invoke.MethodHandle;
  */
 public final class FileErrors {
     private static final int NO_SPACE = 28;
-    private static final int QUOTA_EXCEEDED = 122;
     private static final int READ_ONLY = 30;
+
+    /** EDQUOT, the only one of these numbers that differs between macOS and Linux. */
+    private static final int QUOTA_EXCEEDED = System.getProperty("os.name", "").startsWith("Mac") ? 69 : 122;
 
     private static final MethodHandle STRERROR = FileSyscalls.link(
                     "strerror", FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT))
