@@ -111,7 +111,7 @@ install_peers() {
     if grep -qsx ID=debian /etc/os-release; then browsers+=(chromium-headless-shell); fi
     install_maven
     from_debian redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
-        python3-redis python3-celery python3-rq procps:ps gcc:cc libc6-dev
+        python3-redis python3-celery python3-rq procps:ps gcc:cc libc6-dev libarchive-tools:bsdtar
     install_python
     from_npm tests/oidc
     install_jdk17

@@ -50,6 +50,8 @@ build() {
     (
         if command -v flock >/dev/null; then
             flock 9
+        elif command -v perl >/dev/null; then # macOS has no flock
+            perl -MFcntl=:flock -e 'flock(STDOUT, LOCK_EX) or die "the build cannot be locked: $!\n"' >&9
         fi
         if [[ $1 == missing ]]; then
             case $2 in

@@ -23,12 +23,12 @@ make_packages() {
     rm -rf "$packages"
     fill_tree "$tree" stored
     # These keep their paths, which the manual and the server's messages cite.
-    tar --create --directory "$home" --exclude=target CHANGELOG.md docs grafana docker/certificate |
-        tar --extract --directory "$tree"
+    write_tar --directory "$home" --exclude=target CHANGELOG.md docs grafana docker/certificate |
+        tar --extract --file - --directory "$tree" || fail "the manual cannot be copied into the package"
     chmod -R u=rwX,go=rX "$tree"
     note "packing $name.tar.gz …"
-    tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip -8 >"$packages/$name.tar.gz"
-    if command -v dpkg-deb >/dev/null; then
+    write_tar --directory "$packages/tree" "$name" | gzip -8 >"$packages/$name.tar.gz" || fail "$name.tar.gz cannot be written"
+    if [[ $OSTYPE == linux* ]] && command -v dpkg-deb >/dev/null; then
         if [[ ${SYNAP_AOT:-on} != off ]]; then
             note "making the start-up caches …"
             load start-up-cache
@@ -36,10 +36,18 @@ make_packages() {
         fi
         make_debian_package "$tree" "$version" "$packages"
     else
-        note "no Debian package, because dpkg-deb is missing"
+        note "no Debian package, because that needs Linux and dpkg-deb"
     fi
     rm -rf "$packages/tree"
     (cd "$packages" && ls -sh ./*) >&2
+}
+
+# Prints a tar archive whose files belong to root. The arguments are those of tar, which may be GNU tar or bsdtar.
+write_tar() {
+    local options=(--owner=0 --group=0)
+    # The bsdtar of macOS would add the extended attributes of the files, also as entries named ._NAME.
+    [[ $(tar --version) != bsdtar* ]] || options=(--uid 0 --gid 0 --no-xattrs --no-mac-metadata)
+    tar --create --file - --numeric-owner "${options[@]}" "$@"
 }
 
 # Assembles the installation tree in folder $1. Its classes are $2: stored for a package, which compresses them better, or deflated.

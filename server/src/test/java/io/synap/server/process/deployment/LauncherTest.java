@@ -110,9 +110,7 @@ final class LauncherTest {
     /** Gives the launcher a machine of this size, and a Java that prints its arguments. */
     private void simulate(long megabytes, int cores) throws IOException {
         Path memory = Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (megabytes << 10) + " kB\n");
-        Path java = Files.createDirectories(folder.resolve("jdk/bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
-        assertThat(java.toFile().setExecutable(true)).isTrue();
+        writeScript(folder.resolve("jdk/bin/java"), "echo \"$@\"");
         Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
         Path script = installed.resolve("synap");
         Files.writeString(
@@ -332,6 +330,70 @@ final class LauncherTest {
                 .contains("-Xmx64m", "-XX:MaxDirectMemorySize=32m");
         Files.writeString(groups.resolveSibling("memory.max"), "max\n");
         assertThat(flagsIn("0::/above/ours\n")).contains("-Xmx256m", "-XX:MaxDirectMemorySize=256m");
+        Files.writeString(groups.resolveSibling("memory.high"), (512L << 20) + "\n");
+        assertThat(flagsIn("0::/above/ours\n")).contains("-Xmx128m", "-XX:MaxDirectMemorySize=64m");
+    }
+
+    /** Gives the launcher the {@code /usr} of macOS, and no other place with a JDK. Returns that directory. */
+    private Path simulateMacOs(String javaHomeProgram) throws IOException {
+        simulate(16_384, 2);
+        Path usr = folder.resolve("usr");
+        // The real stub never ends with JAVA_HOME=/usr, and otherwise reports the version of the default JDK.
+        writeScript(usr.resolve("bin/java"), "touch stub-has-run; echo 'openjdk version \"25.0.1\"' >&2");
+        writeScript(usr.resolve("libexec/java_home"), javaHomeProgram);
+        Path script = installed.resolve("synap");
+        Files.writeString(
+                script,
+                Files.readString(script)
+                        .replaceAll("(?<=[ (])/(usr|opt|Library)/", folder + "/$1/")
+                        .replace("{/opt/homebrew,/usr/local}", folder.toString()));
+        return usr;
+    }
+
+    private Map<String, String> withJavaOf(Path home) {
+        return Map.of(
+                "JAVA_HOME", home.toString(),
+                "PATH", home.resolve("bin") + ":" + System.getenv("PATH"),
+                "HOME", folder.toString());
+    }
+
+    private static void writeScript(Path file, String commands) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, "#!/bin/sh\n" + commands + "\n");
+        assertThat(file.toFile().setExecutable(true)).isTrue();
+    }
+
+    @Test
+    void onMacOsTheJdkComesFromJavaHomeAndNeverFromTheStub() throws Exception {
+        Path usr = simulateMacOs("echo " + folder.resolve("jdk"));
+
+        assertThat(run(withJavaOf(usr), "--version"))
+                .contains("io.synap.server.SynapMain --version")
+                .endsWith("[0]");
+        assertThat(folder.resolve("stub-has-run")).doesNotExist();
+    }
+
+    @Test
+    void onMacOsWithoutAJdkTheLauncherSaysHowToInstallOne() throws Exception {
+        Path usr = simulateMacOs("echo 'Unable to locate a Java Runtime.' >&2; exit 1");
+
+        assertThat(run(withJavaOf(usr), "--version"))
+                .contains("no JDK 25 found", "brew install")
+                .endsWith("[1]");
+    }
+
+    @Test
+    void javaWithoutAReleaseFileIsAskedForItsVersionAndSkippedIfItFails() throws Exception {
+        var _ = simulateMacOs("echo " + folder.resolve("jdk"));
+        Path wrapper = folder.resolve("wrapper");
+
+        writeScript(wrapper.resolve("bin/java"), "exit 1");
+        assertThat(run(withJavaOf(wrapper), "--version")).contains("SynapMain").endsWith("[0]");
+
+        writeScript(
+                wrapper.resolve("bin/java"),
+                "echo 'Picked up JAVA_TOOL_OPTIONS: -Dx'; echo 'openjdk version \"25.0.1\"'; echo the wrapper");
+        assertThat(run(withJavaOf(wrapper), "--version")).contains("the wrapper");
     }
 
     private String flagsIn(String groups) throws IOException, InterruptedException {
