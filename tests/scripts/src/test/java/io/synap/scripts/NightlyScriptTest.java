@@ -59,6 +59,30 @@ final class NightlyScriptTest {
         }
     }
 
+    @Test
+    void testsThatCreateNetworksRunAsRootOnACiRunnerAndCannotRunForAnotherUser() throws Exception {
+        // These programs act as they do for a user who may use sudo.
+        var _ = run("""
+            mkdir -p target/tools/bin && cd target/tools/bin
+            program() { printf '#!/bin/sh\\n%s\\n' "$2" >"$1" && chmod +x "$1"; }
+            program id 'echo 1001'
+            program sudo 'shift; ACCOUNT=root exec "$@"'
+            program unshare 'test "$ACCOUNT" = root'
+            program mvn 'echo "ran Maven as $ACCOUNT"; exit $MAVEN_STATUS'
+            program chown 'echo "ran chown $* as $ACCOUNT"'
+            program iproute2 true
+            program ../../../.ci/reports true
+            """);
+        String user = "HOME=$PWD/target ACCOUNT=user MAVEN_STATUS=0 ";
+
+        assertThat(run(user + "CI=true .ci/nightly partitions"))
+                .contains("ran Maven as root", "ran chown -R 1001:1001 .", "exit code 0");
+        assertThat(run(user + "CI=true MAVEN_STATUS=1 .ci/nightly partitions")).contains("ran chown", "exit code 1");
+        assertThat(run(user + "CI= .ci/nightly partitions cluster"))
+                .contains("partitions: cannot run here", "cluster: cannot run here", "exit code 77");
+        assertThat(run(user + "CI= .ci/nightly grid")).contains("ran Maven as user", "exit code 0");
+    }
+
     private String run(String script) throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder("bash", "-c", script);
         // In a hook of Git, these variables name the checkout.
