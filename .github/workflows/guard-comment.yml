@@ -23,13 +23,13 @@ jobs:
       contents: read
       pull-requests: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           sparse-checkout: .ci
           persist-credentials: false
 
       # Outside the checkout, so that the files of a pull request cannot replace the script.
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: guard
           path: ${{ runner.temp }}/guard

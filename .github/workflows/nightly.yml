@@ -16,7 +16,7 @@ jobs:
     outputs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           sparse-checkout: .ci
           persist-credentials: false
@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     steps:
       # The upgrade and the guard build earlier commits.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -45,10 +45,11 @@ jobs:
         env:
           PART: ${{ matrix.part }}
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: reports-${{ matrix.part }}
           path: |
             **/target/*-reports
             **/target/test-logs
+          overwrite: true

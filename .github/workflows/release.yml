@@ -22,7 +22,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
 
@@ -33,11 +33,12 @@ jobs:
           PARTS: ${{ matrix.parts }}
           TAG: ${{ github.ref_name }}
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
-          name: ${{ matrix.runner }}
+          name: release-${{ matrix.runner }}
           path: target/release
           if-no-files-found: error
+          overwrite: true
 
   publish:
     needs: [ci, build]
@@ -47,16 +48,18 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
 
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
 
-      - uses: actions/download-artifact@v5
+      # The run also has the test reports of each attempt in which CI has failed.
+      - uses: actions/download-artifact@v8
         with:
+          pattern: release-*
           path: target/built
 
       - run: .ci/publish target/built/*
