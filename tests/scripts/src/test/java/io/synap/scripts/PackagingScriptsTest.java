@@ -39,12 +39,13 @@ final class PackagingScriptsTest {
         CheckoutProcessRunner.require("flock");
 
         String printed = run("build.sh", """
-            mkdir bin && ln -s "$(command -v perl)" "$(command -v mkdir)" bin
+            mkdir bin && ln -s "$(command -v perl)" "$(command -v mkdir)" "$(command -v rm)" bin
             home=$PWD flock=$(command -v flock) PATH=$PWD/bin
             try_lock() { if "$flock" --nonblock target/build.lock "$BASH" -c :; then echo free; else echo held; fi; }
             run_maven() { try_lock; }
             build again bench
             try_lock
+            rm -r bin # JUnit warns of links that leave its directory
             """);
 
         assertThat(printed.lines()).containsExactly("held", "free");
