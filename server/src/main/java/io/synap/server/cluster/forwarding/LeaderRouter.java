@@ -33,6 +33,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -185,6 +186,10 @@ public final class LeaderRouter {
         if (leader != null) {
             leaderTracker.sessionClient().keepOpen(leader);
         }
+        // A relay needs no fence, and its leader can be too old to confirm one.
+        if (!node.isNonLeaderMember() || !LeaderForwardingPolicy.isRelay(node)) {
+            node.groups().otherGroups().forEach(leaderTracker.sessionClient()::fenceRelayedWrites);
+        }
         leaderTracker.sessionClient().tick(owner -> node.groups().shardsLedBy(owner) != 0);
         leaderTracker.sessionTable().expire();
     }
@@ -280,13 +285,9 @@ public final class LeaderRouter {
      * Acquires the ticket for a connection or an HTTP request. The caller must revoke it when it abandons a request
      * that it has sent.
      *
+     * @param isRelay whether this node's own leader may forward the ticket's writes to other groups
      * @param retry runs in a later event loop iteration if the leader does not confirm the session
      */
-    public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
-        acquireTicket(leader, LeaderForwardingPolicy.isRelay(node), onSuccess, retry);
-    }
-
-    /** Acquires the ticket for a connection or a request that decides by itself whether it is relayed. */
     public void acquireTicket(Server leader, boolean isRelay, Consumer<Ticket> onSuccess, Runnable retry) {
         CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leaderTracker())
                 .sessionClient()
@@ -307,9 +308,14 @@ public final class LeaderRouter {
     /** Wraps a heartbeat sender that is confined to a context, so that any thread can use it. */
     public static MemberSessionClient.Transport heartbeatTransportOn(
             Context context, BiFunction<Server, SessionHeartbeat, Future<Long>> sender) {
+        return (leader, heartbeat) -> callOn(context, () -> sender.apply(leader, heartbeat));
+    }
+
+    /** Starts a request of a member session on its context, from any thread. The result fails after a timeout. */
+    public static CompletableFuture<Long> callOn(Context context, Supplier<Future<Long>> request) {
         Executor loop = task -> context.runOnContext(_ -> task.run());
-        return (leader, heartbeat) -> CompletableFuture.completedFuture(heartbeat)
-                .thenComposeAsync(request -> sender.apply(leader, request).toCompletionStage(), loop)
+        return CompletableFuture.completedFuture(request)
+                .thenComposeAsync(sender -> sender.get().toCompletionStage(), loop)
                 .orTimeout(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 

@@ -109,7 +109,7 @@ public final class LeaderTracker {
         random.nextBytes(bytes);
         token = HexFormat.of().formatHex(bytes);
         sessionTable = new MemberSessionTable(nanoClock);
-        sessionClient = new MemberSessionClient(self, nanoClock, random::nextLong);
+        sessionClient = new MemberSessionClient(self, nanoClock, random::nextLong, this::otherLeader);
     }
 
     /** The name of this node. */

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,10 +29,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This is the only fence of a lost write, and it uses no clock. A node reaches a shard only through its session on
  * the shard's owner, so the next write waits for that owner however long it is paused. A new leader or a new owner of
- * the shard needs no confirmation, because the former one returns a late request. The exception is a <em>relay</em>,
- * which reaches all shards through its own leader: until that leader has confirmed the revocations of relayed tickets,
- * or has a successor, no ticket is issued for another group. In the other direction, a write that the own leader would
- * forward waits for the {@link #unconfirmedOwners}.
+ * the shard needs no confirmation, because the former one returns a late request. The exception is a <em>relayed</em>
+ * write, which this node's own leader forwards to the owner. After one is lost, the tickets for other groups wait for
+ * the {@link RelayFence}. In the other direction, a relayed write waits for the {@link #unconfirmedOwners}.
  *
  * <p>After a failed heartbeat, no ticket is issued until one succeeds. The waiting requests thus share the heartbeats'
  * connection attempts to an unreachable leader, and those back off.
@@ -43,19 +43,29 @@ public final class MemberSessionClient {
         CompletableFuture<Long> send(Server leader, SessionHeartbeat heartbeat);
     }
 
+    /** Asks the leader of this node's group to call {@link #confirmFence} for another group. */
+    public interface FenceTransport {
+        /** Fails if the leader refuses, or after a timeout. It does not block. */
+        CompletableFuture<?> send(Server ownLeader, int group);
+    }
+
     /** The permission to forward one connection or one HTTP request. Thread-safe. */
     public static final class Ticket {
         /** The placeholder before a ticket is issued. */
-        public static final Ticket NONE = new Ticket(null, NO_EPOCH, 0);
+        public static final Ticket NONE = new Ticket(null, NO_EPOCH, 0, null);
 
         private final @Nullable Session session;
         private final long epoch;
         private final long number;
 
-        private Ticket(@Nullable Session session, long epoch, long number) {
+        /** Null unless the leader may forward this ticket's writes to other groups. */
+        private final @Nullable RelayFence relayFence;
+
+        private Ticket(@Nullable Session session, long epoch, long number, @Nullable RelayFence relayFence) {
             this.session = session;
             this.epoch = epoch;
             this.number = number;
+            this.relayFence = relayFence;
         }
 
         /** The encoding that is sent to the leader; null for {@link #NONE}. */
@@ -67,6 +77,15 @@ public final class MemberSessionClient {
         public void revoke() {
             if (session != null) {
                 session.revoke(number);
+                // A confirmation that covers this loss must wait for the revocation, so the order matters.
+                reportLostRequest();
+            }
+        }
+
+        /** Records that the leader has reported an unknown outcome. The ticket stays valid. */
+        public void reportLostRequest() {
+            if (relayFence != null) {
+                relayFence.recordLoss();
             }
         }
 
@@ -110,6 +129,8 @@ public final class MemberSessionClient {
     private final String nodeName;
     private final LongSupplier nanoClock;
     private final LongSupplier random;
+    private final Supplier<@Nullable Server> ownLeader;
+    private final RelayFence relayFence = new RelayFence(this::requestConfirmation);
 
     /** It is written under this object's lock, and read without it. */
     private volatile List<Server> unconfirmedOwners = List.of();
@@ -119,18 +140,21 @@ public final class MemberSessionClient {
     /** The sessions by the leader's token, which identifies its process. */
     private final Map<String, Session> sessions = new HashMap<>();
 
-    /** The session on this group's current leader, if this node has used it as a relay. */
-    private @Nullable Session relaySession;
-
     private @Nullable Transport http;
     private @Nullable Transport resp;
+    private @Nullable FenceTransport fenceTransport;
     private long leadingTerm = SessionHeartbeat.NOT_LEADING;
 
-    /** @param nanoClock a monotonic clock */
-    MemberSessionClient(String nodeName, LongSupplier nanoClock, LongSupplier random) {
+    /**
+     * @param nanoClock a monotonic clock
+     * @param ownLeader supplies the leader of this node's group, if that is another node and accepts requests
+     */
+    MemberSessionClient(
+            String nodeName, LongSupplier nanoClock, LongSupplier random, Supplier<@Nullable Server> ownLeader) {
         this.nodeName = nodeName;
         this.nanoClock = nanoClock;
         this.random = random;
+        this.ownLeader = ownLeader;
     }
 
     /** Sets the transport for leaders with an HTTP port. */
@@ -143,6 +167,10 @@ public final class MemberSessionClient {
         resp = transport;
     }
 
+    public synchronized void setFenceTransport(FenceTransport transport) {
+        fenceTransport = transport;
+    }
+
     /** Sets the Raft term in which this node leads, or {@link SessionHeartbeat#NOT_LEADING}. */
     public synchronized void setLeadingTerm(long raftTerm) {
         leadingTerm = raftTerm;
@@ -153,39 +181,71 @@ public final class MemberSessionClient {
     /** Keeps a session on the leader of this node's group, so that no request has to wait for it. */
     public synchronized void keepOpen(Server leader) {
         getOrCreateSession(leader, ShardGroupTopology.OWN).sendHeartbeatIfDue();
-        if (relaySession != null && !relaySession.leader.token().equals(leader.token())) {
-            relaySession = null;
-        }
     }
 
     /**
-     * Issues a ticket, usually at once. The future fails if the leader does not confirm the session. It completes under
-     * this object's lock, so dependent actions need an executor.
+     * Issues a ticket, usually at once. The future fails if the leader does not confirm the session. It can complete
+     * under this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
      * @param isRelay whether this node's own leader may forward the ticket's writes to other groups
      */
-    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRelay) {
-        boolean isOwnLeader = leader.group() == ShardGroupTopology.OWN;
-        if (!isOwnLeader && relaySession != null && relaySession.fencesOtherGroups()) {
-            return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+    public CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRelay) {
+        if (leader.group() != ShardGroupTopology.OWN) {
+            return relayFence.whenFenced(leader.group()).thenCompose(_ -> requestSessionTicket(leader, ownGroup));
         }
+        CompletableFuture<Ticket> ticket = requestSessionTicket(leader, ownGroup);
+        return isRelay
+                ? ticket.thenApply(issued -> new Ticket(issued.session, issued.epoch, issued.number, relayFence))
+                : ticket;
+    }
+
+    private synchronized CompletableFuture<Ticket> requestSessionTicket(Server leader, int ownGroup) {
         Session session = getOrCreateSession(leader, ownGroup);
-        if (isOwnLeader && isRelay) {
-            relaySession = session;
-            // The waiters get their numbers first.
-            session.lastRelayedNumber = session.lastTicketNumber + session.waiters.size() + 1;
-        }
         if (session.canIssueTicket()) {
             return CompletableFuture.completedFuture(session.issueTicket());
         }
         if (session.isBackingOff()) {
-            return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+            return noLeader();
         }
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
         session.sendHeartbeatIfDue();
         return ticket;
+    }
+
+    /** Starts to fence the lost relayed writes, so that a later request for this group does not need the own leader. */
+    public void fenceRelayedWrites(int group) {
+        var _ = relayFence.whenFenced(group);
+    }
+
+    /** The own leader revokes its tickets when it learns of this node's revocations, so these go first. */
+    private synchronized CompletableFuture<?> requestConfirmation(int group) {
+        if (leadingTerm != SessionHeartbeat.NOT_LEADING) {
+            // This node's own tickets wait until the owner knows the term, which ends the former leader's session.
+            return CompletableFuture.completedFuture(null);
+        }
+        Server leader = ownLeader.get();
+        FenceTransport transport = fenceTransport;
+        return leader == null || transport == null || leader.ports().http() == 0
+                ? noLeader()
+                : requestSessionTicket(leader, ShardGroupTopology.OWN).thenCompose(_ -> transport.send(leader, group));
+    }
+
+    /**
+     * Answers a follower's {@link RelayFence} with the epoch of this leader's session on an owner. That owner has then
+     * confirmed this leader's revocations, and its term, which ends the session of a former leader.
+     *
+     * @param owner the leader of another group; null if it is not known
+     */
+    public synchronized CompletableFuture<Long> confirmFence(@Nullable Server owner, int ownGroup) {
+        return owner == null || leadingTerm == SessionHeartbeat.NOT_LEADING
+                ? noLeader()
+                : requestSessionTicket(owner, ownGroup).thenApply(ticket -> ticket.epoch);
+    }
+
+    private static <T> CompletableFuture<T> noLeader() {
+        return CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
     }
 
     /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
@@ -200,7 +260,6 @@ public final class MemberSessionClient {
                 // The failed waiters stay in the list, because the heartbeat in flight identifies its waiters by their
                 // list positions.
                 session.failWaiters();
-                relaySession = session.equals(relaySession) ? null : relaySession;
             }
         }
     }
@@ -262,9 +321,6 @@ public final class MemberSessionClient {
 
         long lastTicketNumber;
 
-        /** The tickets up to this number can carry requests for other groups. */
-        long lastRelayedNumber;
-
         long lastUsedNanos = nanoClock.getAsLong();
         long sentNanos = lastUsedNanos - HEARTBEAT_NANOS;
 
@@ -311,11 +367,6 @@ public final class MemberSessionClient {
             }
         }
 
-        /** Whether this session's leader can still forward an abandoned request to another group. */
-        boolean fencesOtherGroups() {
-            return equals(relaySession) && pendingRevocations.stream().anyMatch(number -> number <= lastRelayedNumber);
-        }
-
         boolean isUnconfirmedOwner() {
             return leader.group() != ShardGroupTopology.OWN && !pendingRevocations.isEmpty();
         }
@@ -325,7 +376,7 @@ public final class MemberSessionClient {
         }
 
         Ticket issueTicket() {
-            return new Ticket(this, epoch, ++lastTicketNumber);
+            return new Ticket(this, epoch, ++lastTicketNumber, null);
         }
 
         void revoke(long number) {
@@ -343,7 +394,7 @@ public final class MemberSessionClient {
          */
         boolean updateAndCheckIdle(Predicate<Server> mayOwnShards) {
             long now = nanoClock.getAsLong();
-            boolean holdsRequests = fencesOtherGroups() || (isUnconfirmedOwner() && mayOwnShards.test(leader));
+            boolean holdsRequests = isUnconfirmedOwner() && mayOwnShards.test(leader);
             if (recentlyUsed || !waiters.isEmpty() || holdsRequests) {
                 recentlyUsed = false;
                 lastUsedNanos = now;
@@ -391,9 +442,7 @@ public final class MemberSessionClient {
             if (http != null && leader.ports().http() != 0) {
                 return http.send(leader, heartbeat);
             }
-            return resp != null && leader.ports().resp() != 0
-                    ? resp.send(leader, heartbeat)
-                    : CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+            return resp != null && leader.ports().resp() != 0 ? resp.send(leader, heartbeat) : noLeader();
         }
 
         private void onHeartbeatConfirmed(SessionHeartbeat heartbeat, long assignedEpoch, int coveredWaiters) {

@@ -39,6 +39,7 @@ final class EndToEndHeaders {
             "x-synap-member",
             "x-synap-member-ticket",
             "x-synap-member-heartbeat",
+            "x-synap-member-fence",
             "x-synap-member-lost",
             "x-synap-member-return",
             "x-synap-member-again");

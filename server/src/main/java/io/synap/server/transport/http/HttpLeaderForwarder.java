@@ -292,6 +292,9 @@ final class HttpLeaderForwarder {
                     onReturned(Integer.parseInt(returnedShard), retry);
                     return;
                 }
+                if (response.headers().contains(HeaderNames.REQUEST_LOST)) {
+                    ticket.reportLostRequest();
+                }
                 relayResponse(exchange, response).onFailure(onFailure).onSuccess(_ -> {
                     router.removeInFlight(cancel);
                     if (!exchange.request().isEnded()) {

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.ForwardedChannel;
@@ -11,6 +12,7 @@ import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberSessionClient;
 import io.synap.server.core.topology.SessionHeartbeat;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -19,7 +21,8 @@ import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.PoolOptions;
-import io.vertx.core.http.RequestOptions;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>A member opens and renews its session with heartbeats, and the leader responds with the session's epoch. Each
  * forwarded request carries the leader's token, which authenticates the member, and a ticket: the epoch plus a request
  * number. The leader refuses a ticket that was revoked or whose session has ended, so an abandoned request cannot run
- * after its retry.
+ * after its retry. A follower also asks its leader here to fence the lost writes that it has relayed to another group.
  */
 final class HttpMemberSessions {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMemberSessions.class);
@@ -38,22 +41,40 @@ final class HttpMemberSessions {
     /** The value of the epoch header with which the leader rejects a ticket or heartbeat. */
     private static final String REFUSED = "refused";
 
+    /**
+     * The connections to one leader. A request for a fence waits for another group, so each group can occupy one, and
+     * the heartbeats need further ones.
+     */
+    private static final int CONNECTIONS_MAX = HashSlots.SHARDS + PoolOptions.DEFAULT_MAX_POOL_SIZE;
+
     private final LeaderTracker leadership;
+    private final ShardGroupTopology topology;
     private final Context context;
     private final PeerTls tls;
     private final HttpConnectionTracker connections;
     private final HttpClient client;
 
-    HttpMemberSessions(LeaderTracker leadership, Context context, PeerTls tls, HttpConnectionTracker connections) {
+    HttpMemberSessions(
+            LeaderTracker leadership,
+            ShardGroupTopology topology,
+            Context context,
+            PeerTls tls,
+            HttpConnectionTracker connections) {
         this.leadership = leadership;
+        this.topology = topology;
         this.context = context;
         this.tls = tls;
         this.connections = connections;
         HttpClientOptions options = new HttpClientOptions()
                 .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
-        this.client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
-        leadership.sessionClient().setHttpTransport(LeaderRouter.heartbeatTransportOn(context, this::sendHeartbeat));
+        this.client = HttpClientFactory.create(
+                context.owner(), options, new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX));
+        MemberSessionClient sessions = leadership.sessionClient();
+        sessions.setHttpTransport(LeaderRouter.heartbeatTransportOn(
+                context, (leader, heartbeat) -> send(leader, HeaderNames.MEMBER_HEARTBEAT, heartbeat.text())));
+        sessions.setFenceTransport((leader, group) ->
+                LeaderRouter.callOn(context, () -> send(leader, HeaderNames.MEMBER_FENCE, Integer.toString(group))));
     }
 
     /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */
@@ -61,11 +82,9 @@ final class HttpMemberSessions {
         return REFUSED.equals(response.getHeader(HeaderNames.MEMBER_EPOCH));
     }
 
-    /** Sends a heartbeat to the leader, and returns the session's epoch. */
-    private Future<Long> sendHeartbeat(Server leader, SessionHeartbeat heartbeat) {
-        RequestOptions options =
-                MemberLinkHandshake.requestTo(leader, tls).putHeader(HeaderNames.MEMBER_HEARTBEAT, heartbeat.text());
-        return client.request(options)
+    /** Sends a heartbeat or the request for a fence to the leader, and returns the epoch of its response. */
+    private Future<Long> send(Server leader, CharSequence header, String value) {
+        return client.request(MemberLinkHandshake.requestTo(leader, tls).putHeader(header, value))
                 .compose(request ->
                         request.exceptionHandler(HttpMemberSessions::logFailure).send())
                 .onFailure(failure ->
@@ -74,7 +93,7 @@ final class HttpMemberSessions {
     }
 
     private static void logFailure(Throwable cause) {
-        LOG.debug("the heartbeat of a member session has failed", cause);
+        LOG.debug("a request of a member session has failed", cause);
     }
 
     private static long epochOf(HttpClientResponse response) {
@@ -85,22 +104,32 @@ final class HttpMemberSessions {
         return epoch == null ? MemberSessionClient.NO_EPOCH : Long.parseLong(epoch);
     }
 
-    /** Answers a heartbeat, or refuses a request whose ticket is not valid. Returns false for a request that is to be executed. */
+    /**
+     * Answers a heartbeat or the request for a fence, or refuses a request whose ticket is not valid. Returns false for a
+     * request that is to be executed.
+     */
     boolean intercept(HttpServerRequest request) {
         String token = request.getHeader(HeaderNames.MEMBER_TOKEN);
         if (token == null) {
             return false;
         }
-        // Ignores a heartbeat header on a client's request, so that a forged one cannot borrow a member's token.
+        // Ignores these headers on a client's request, so that a forged one cannot borrow a member's token.
         boolean isForClient = request.getHeader(HeaderNames.FORWARDED_FOR) != null;
         String heartbeat = isForClient ? null : request.getHeader(HeaderNames.MEMBER_HEARTBEAT);
+        String fence = isForClient ? null : request.getHeader(HeaderNames.MEMBER_FENCE);
         if (heartbeat != null && leadership.isValidToken(token)) {
-            handleHeartbeat(request, heartbeat);
+            respond(request, () -> leadership.sessionTable().heartbeat(SessionHeartbeat.parse(heartbeat)));
+            return true;
+        }
+        if (fence != null && leadership.isValidToken(token)) {
+            respond(request, () -> confirmFence(Integer.parseInt(fence)));
             return true;
         }
         String ticket = request.getHeader(HeaderNames.MEMBER_TICKET);
         // An invalid token means that the ticket's epoch belongs to an earlier process.
-        if (heartbeat != null || (ticket != null && !(leadership.isValidToken(token) && admit(request, ticket)))) {
+        if (heartbeat != null
+                || fence != null
+                || (ticket != null && !(leadership.isValidToken(token) && admit(request, ticket)))) {
             refuse(request);
             return true;
         }
@@ -120,13 +149,15 @@ final class HttpMemberSessions {
                 request.getHeader(HeaderNames.UPGRADE) == null ? request.response()::ended : () -> false);
     }
 
-    private void handleHeartbeat(HttpServerRequest request, String heartbeat) {
+    private CompletableFuture<Long> confirmFence(int group) {
+        return leadership.sessionClient().confirmFence(topology.leader(group), topology.ownGroup());
+    }
+
+    private void respond(HttpServerRequest request, Supplier<CompletableFuture<Long>> handler) {
         // A heartbeat connection is not tracked as a client connection.
         connections.detach(request.connection());
-        Future.succeededFuture(heartbeat)
-                .map(SessionHeartbeat::parse)
-                .compose(parsed ->
-                        Future.fromCompletionStage(leadership.sessionTable().heartbeat(parsed), context))
+        Future.succeededFuture()
+                .compose(_ -> Future.fromCompletionStage(handler.get(), context))
                 .onComplete(
                         epoch -> request.response()
                                 .putHeader(HeaderNames.MEMBER_EPOCH, epoch.toString())

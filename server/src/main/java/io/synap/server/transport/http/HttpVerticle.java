@@ -148,7 +148,8 @@ final class HttpVerticle extends VerticleBase {
         }
         notifyOnStepDown(node, dispatcher.commands());
         MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
-        HttpMemberSessions sessions = new HttpMemberSessions(leadership, context, setup.peers(), connections);
+        HttpMemberSessions sessions =
+                new HttpMemberSessions(leadership, node.groups(), context, setup.peers(), connections);
         return request -> {
             if (!links.accept(request) && !sessions.intercept(request)) {
                 dispatcher.handle(request);

@@ -105,7 +105,8 @@ public final class RespLeaderForwarder {
                 } else if (leader.ports().resp() == 0) {
                     retry.run();
                 } else {
-                    router.acquireTicket(leader, ticket -> connect(connection, leader, ticket, retry), retry);
+                    router.acquireTicket(
+                            leader, /* isRelay= */ false, ticket -> connect(connection, leader, ticket, retry), retry);
                 }
             }
         };

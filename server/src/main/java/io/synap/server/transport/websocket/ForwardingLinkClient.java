@@ -264,7 +264,10 @@ final class ForwardingLinkClient {
             case ENDED -> requests.subscriptions().ended(number);
             case DONE -> requests.onReplyComplete(number);
             case CANCELLED -> requests.onCancelled(number);
-            case LOST -> requests.fail(number, ErrorCode.LEADER_LOST);
+            case LOST -> {
+                ticket.reportLostRequest();
+                requests.fail(number, ErrorCode.LEADER_LOST);
+            }
             case INTERRUPTED -> requests.subscriptions().interrupt(number);
             case PROGRESS -> pendingProgressHeader = text;
             case FIELDS -> requests.subscriptions().setFields(number, ReplyHeader.argument(text));

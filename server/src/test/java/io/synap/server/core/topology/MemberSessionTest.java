@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Members of shard group 1 and the session table of group 2's leader, with a clock that the test advances. */
@@ -22,11 +23,16 @@ class MemberSessionTest {
     private static final Server OWN_LEADER = new Server("n2", "localhost", new ClientPorts(1, 2), "own");
     private static final Server OWN_SUCCESSOR = new Server("n3", "localhost", new ClientPorts(1, 2), "successor");
 
+    /** A request for a fence, which the test answers. */
+    private record Fence(Server leader, int group, CompletableFuture<Void> result) {}
+
     private long nanos;
     private long incarnations;
     private boolean partitioned;
     private boolean ownsShards = true;
     private boolean isOwnLeaderReachable = true;
+    private @Nullable Server ownLeader = OWN_LEADER;
+    private final List<Fence> fences = new ArrayList<>();
     private final MemberSessionTable table = new MemberSessionTable(() -> nanos);
     private final List<SessionHeartbeat> sent = new ArrayList<>();
     private final List<Ticket> closed = new ArrayList<>();
@@ -34,7 +40,11 @@ class MemberSessionTest {
     private final MemberSessionClient member = start("n1");
 
     private MemberSessionClient start(String name) {
-        MemberSessionClient client = new MemberSessionClient(name, () -> nanos, () -> --incarnations);
+        MemberSessionClient client = new MemberSessionClient(name, () -> nanos, () -> --incarnations, () -> ownLeader);
+        client.setFenceTransport((leader, group) -> {
+            fences.add(new Fence(leader, group, new CompletableFuture<>()));
+            return fences.getLast().result;
+        });
         client.setHttpTransport((_, heartbeat) -> {
             sent.add(heartbeat);
             return partitioned
@@ -143,39 +153,98 @@ class MemberSessionTest {
     }
 
     @Test
-    void formerRelayReachesNoOtherGroupUntilItsLeaderHasConfirmedTheRelayedRevocations() {
+    void formerRelayAsksForAFenceOnlyAfterItsLeaderHasConfirmedTheRevocation() {
         loseRequestToOwnLeader(/* isRelay= */ true);
 
-        advanceSeconds(60);
         assertThat(ticket(member)).isCompletedExceptionally();
+        assertThat(fences).isEmpty();
         isOwnLeaderReachable = true;
         advanceSeconds(1);
-        assertThat(ticket(member)).isCompleted();
+        CompletableFuture<Ticket> direct = ticket(member);
 
-        loseRequestToOwnLeader(/* isRelay= */ false);
+        assertThat(direct).isNotDone();
+        fences.getFirst().result.complete(null);
+        assertThat(direct).isCompleted();
+        assertThat(ticket(member)).isCompleted();
+        assertThat(fences).hasSize(1);
+    }
+
+    @Test
+    void formerRelayAsksTheSuccessorOfItsLeaderForTheFence() {
+        loseRequestToOwnLeader(/* isRelay= */ true);
+        ownLeader = null;
+        assertThat(ticket(member)).isCompletedExceptionally();
+
+        ownLeader = OWN_SUCCESSOR;
+
+        assertThat(ticket(member)).isNotDone();
+        assertThat(fences).extracting(Fence::leader).containsExactly(OWN_SUCCESSOR);
+    }
+
+    @Test
+    void formerRelayNeedsNoFenceAsTheLeader() {
+        loseRequestToOwnLeader(/* isRelay= */ true);
+        ownLeader = null;
+
+        member.setLeadingTerm(4);
+
         assertThat(ticket(member)).isCompleted();
     }
 
     @Test
-    void formerRelayDoesNotWaitForALeaderThatWasReplaced() {
-        loseRequestToOwnLeader(/* isRelay= */ true);
-        member.leaderChanged(ShardGroupTopology.OWN, OWN_LEADER.name());
-        assertThat(ticket(member)).isCompletedExceptionally();
+    void fenceThatFailsForOneGroupDelaysNoOtherGroupAndIsRequestedAgain() {
+        relayedTicket().reportLostRequest();
+        CompletableFuture<Ticket> unreachable = ticket(member);
+        member.fenceRelayedWrites(3);
+        assertThat(fences).extracting(Fence::group).containsExactly(2, 3);
 
-        member.leaderChanged(ShardGroupTopology.OWN, OWN_SUCCESSOR.name());
+        fences.getLast().result.complete(null);
+        assertThat(member.requestTicket(LEADER.withGroup(3), 1, /* isRelay= */ false))
+                .isCompleted();
+        assertThat(member.requestTicket(OWN_LEADER, 1, /* isRelay= */ false)).isCompleted();
+        fences.getFirst().result.completeExceptionally(new IOException("timeout"));
 
-        assertThat(ticket(member)).isCompleted();
+        assertThat(unreachable).isCompletedExceptionally();
+        assertThat(ticket(member)).isNotDone();
+        assertThat(fences).extracting(Fence::group).containsExactly(2, 3, 2);
     }
 
     @Test
-    void formerRelayDoesNotWaitForALeaderThatHasRestarted() {
-        loseRequestToOwnLeader(/* isRelay= */ true);
-        member.keepOpen(OWN_LEADER);
-        assertThat(ticket(member)).isCompletedExceptionally();
+    void ticketWaitsOnlyForTheFenceOfEarlierLosses() {
+        Ticket relayed = relayedTicket();
+        relayed.reportLostRequest();
+        CompletableFuture<Ticket> first = ticket(member);
+        relayed.reportLostRequest();
+        CompletableFuture<Ticket> second = ticket(member);
+        assertThat(fences).hasSize(1);
 
-        member.keepOpen(new Server(OWN_LEADER.name(), OWN_LEADER.host(), OWN_LEADER.ports(), "restarted"));
+        fences.getFirst().result.complete(null);
 
-        assertThat(ticket(member)).isCompleted();
+        assertThat(first).isCompleted();
+        assertThat(second).isNotDone();
+        fences.getLast().result.complete(null);
+        assertThat(second).isCompleted();
+    }
+
+    @Test
+    void onlyALeaderConfirmsAFenceAndOnlyAfterTheOwnerHasClosedTheLostConnection() {
+        Ticket lost = connect(member);
+        assertThat(member.confirmFence(LEADER, 1)).isCompletedExceptionally();
+        member.setLeadingTerm(4);
+        assertThat(member.confirmFence(null, 1)).isCompletedExceptionally();
+        closing = new CompletableFuture<>();
+        lost.revoke();
+
+        CompletableFuture<Long> confirmation = member.confirmFence(LEADER, 1);
+
+        assertThat(confirmation).isNotDone();
+        closing.complete(null);
+        assertThat(confirmation).isCompleted();
+    }
+
+    private Ticket relayedTicket() {
+        member.setHttpTransport((_, _) -> CompletableFuture.completedFuture(1L));
+        return member.requestTicket(OWN_LEADER, 1, /* isRelay= */ true).resultNow();
     }
 
     /** Revokes a ticket after {@link #OWN_LEADER} has become unreachable. All other leaders confirm each heartbeat. */

@@ -64,6 +64,10 @@ public enum SafetyRule {
     WRITE_AWAITS_OWNERS_CONFIRMATION,
     /** The same after the session timeout, which a paused owner does not count. */
     FENCE_OUTLASTS_PAUSE,
+    /** {@code RelayFence} holds a direct write until the owner has confirmed the own leader's revocation of a relayed one. */
+    WRITE_AWAITS_RELAY_FENCE,
+    /** It makes the own leader's successor announce its term to the owner, which ends the former leader's session. */
+    RELAY_FENCE_ENDS_FORMER_SESSION,
     /** {@code HttpLeaderForwarder} and {@code ForwardingLinkServer} return a follower's request for another group. */
     OWN_LEADER_RETURNS_LATE_WRITE,
     /** They return a request whose shard has migrated. */

@@ -30,12 +30,17 @@ final class DirectRouteWindows {
     /** Ratis lets the only voter of a group lead on after this pause. After ten seconds, it would step down. */
     private static final Duration TOLERATED_PAUSE = Duration.ofSeconds(8);
 
+    /** After this pause, Ratis makes a leader step down. */
+    private static final Duration LONG_PAUSE = Duration.ofSeconds(15);
+
     /**
      * A withheld write that its client knows as failed.
      *
      * @param repair lets the follower revoke the write's ticket
      */
     private record LostWrite(WindowClient writer, Interception write, Runnable repair) {}
+
+    private record RelayedWrite(WindowClient writer, Interception write, CompletableFuture<Reply> reply) {}
 
     private final Window window;
     private final SimulatedNode owner;
@@ -95,7 +100,7 @@ final class DirectRouteWindows {
         Interception pause = withhold(owner, Interception.containing("queue.pause"));
         CompletableFuture<Reply> reply = window.start(client, "'command':'queue.pause" + queue);
         window.await("the direct write", pause::hasMatched);
-        Runnable repair = loseWithoutRevocation(pause, owner);
+        Runnable repair = loseWithoutRevocation(pause, follower, owner);
         Thread.sleep(REPEAT_TIME);
         boolean hasWaited = !reply.isDone();
         if (hasWaited) {
@@ -135,9 +140,7 @@ final class DirectRouteWindows {
     void relayAfterLostWrite(Transport transport) throws Exception {
         String ownKey = keyOfOwnGroup();
         LostWrite lost = loseWrite(owner, "SET " + key + " 1");
-        ShardGroupTopology topology = window.probe(follower).data().groups();
-        topology.setRelayRequired(true);
-        window.onHeal(() -> topology.setRelayRequired(false));
+        var _ = startRelaying();
         WindowClient relayed = window.connect(follower, transport);
         expectPromptly(relayed, "SET " + ownKey + " 1", "a lost write has delayed a relayed write to another group");
         var _ = overwrite(
@@ -147,11 +150,71 @@ final class DirectRouteWindows {
                 "a lost write was executed after a relayed one over " + transport);
     }
 
+    /** Makes the follower a relay, until the result is run. */
+    private Runnable startRelaying() throws MissedException {
+        ShardGroupTopology topology = window.probe(follower).data().groups();
+        topology.setRelayRequired(true);
+        Runnable stop = () -> topology.setRelayRequired(false);
+        window.onHeal(stop::run);
+        return stop;
+    }
+
+    /** The follower's leader loses a relayed write, and cannot revoke its ticket. The follower sends the next write directly. */
+    void loseWriteBehindLeader(Transport transport) throws Exception {
+        String ownKey = keyOfOwnGroup();
+        RelayedWrite relayed = relayWrite(transport);
+        Runnable repair = loseWithoutRevocation(relayed.write, ownLeader, owner);
+        overwriteRelayed(relayed, repair, ownKey, "a write that the follower's leader has lost");
+    }
+
+    /** The follower loses its connection to its leader, which cannot revoke the ticket of the write that it has forwarded. */
+    void loseConnectionOfRelayedWrite() throws Exception {
+        String ownKey = keyOfOwnGroup();
+        RelayedWrite relayed = relayWrite(Transport.HTTP, Transport.WEBSOCKET);
+        Runnable repair = preventRevocation(ownLeader, owner);
+        window.network.resetConnections(follower.host(), ownLeader.host(), port -> port == Ports.HTTP);
+        overwriteRelayed(relayed, repair, ownKey, "a relayed write that the follower has lost");
+    }
+
+    private void overwriteRelayed(RelayedWrite relayed, Runnable repair, String ownKey, String subject)
+            throws InterruptedException, MissedException {
+        window.require("a failed write", !relayed.reply.join().succeeded());
+        WindowClient neighbour = window.connect(follower, Transport.HTTP);
+        window.awaitEffects();
+        expectPromptly(neighbour, "SET " + ownKey + " 1", subject + " has delayed a write to the own group");
+        boolean hasWaited = overwrite(
+                new LostWrite(relayed.writer, relayed.write, repair), subject + " was executed after a direct one");
+        window.rules.countIf(SafetyRule.WRITE_AWAITS_RELAY_FENCE, hasWaited);
+    }
+
+    /** The follower's leader is replaced while it is paused, and a write that it has forwarded arrives after a direct one. */
+    void loseLeaderOfRelayedWrite() throws Exception {
+        RelayedWrite relayed = relayWrite(Transport.HTTP, Transport.WEBSOCKET);
+        window.pause(ownLeader, () -> {
+            window.require("a failed write", !relayed.reply.join().succeeded());
+            window.call(relayed.writer, "SET " + key + " 2");
+            deliverLate(relayed.write, "a write that a former leader has forwarded was executed after a direct one");
+        });
+        window.rules.countIf(SafetyRule.RELAY_FENCE_ENDS_FORMER_SESSION, !follower.isLeader());
+    }
+
+    /** Withholds a relayed write on its way from the follower's leader to the owner. The follower then stops relaying. */
+    private RelayedWrite relayWrite(Transport... transports) throws InterruptedException, MissedException {
+        Runnable stopRelaying = startRelaying();
+        WindowClient writer = window.connect(follower, transports);
+        window.call(writer, "SET " + key + " 0");
+        Interception write = withhold(ownLeader, owner, Interception.containing(key));
+        CompletableFuture<Reply> reply = window.start(writer, "SET " + key + " 1");
+        window.await("the relayed write", write::hasMatched);
+        stopRelaying.run();
+        return new RelayedWrite(writer, write, reply);
+    }
+
     /** A write is lost on its way to the follower's own leader, and arrives there after a direct write to its key. */
     void loseWriteToLeader() throws Exception {
         LostWrite lost = loseWrite(ownLeader, unionThroughLeader(key, scores));
         window.call(lost.writer, "SET " + key + " 2");
-        deliverLate(lost, "the follower's leader has forwarded a lost write after a later one");
+        deliverLate(lost.write, "the follower's leader has forwarded a lost write after a later one");
         window.rules.count(SafetyRule.OWN_LEADER_RETURNS_LATE_WRITE);
     }
 
@@ -164,6 +227,24 @@ final class DirectRouteWindows {
         window.rules.countIf(SafetyRule.FENCE_OUTLASTS_PAUSE, hasWaited);
     }
 
+    /**
+     * The only voter is paused for so long that it steps down, and is elected again. The follower must find it, although
+     * it still lists the removed members, which have no power.
+     */
+    void pauseOwnerUntilItStepsDown() throws Exception {
+        window.removePeers(owner);
+        LostWrite lost = loseWrite(owner, "SET " + key + " 1");
+        window.pause(owner, () -> Thread.sleep(LONG_PAUSE));
+        window.await("the owner's step-down", () -> !owner.isLeader());
+        lost.repair.run();
+        window.await("the owner's election", owner::isLeader);
+        Reply reply = lost.writer.call("SET " + key + " 2");
+        if (!reply.succeeded()) {
+            throw new AssertionError("silent members have hidden a group's leader: " + reply.text());
+        }
+        deliverLate(lost.write, "an owner has executed a lost write after it was elected again");
+    }
+
     /** The owner never confirms the revocation, and gets the lost write after its successor has executed a later one. */
     void replaceOwner() throws Exception {
         LostWrite lost = loseWrite(owner, "SET " + key + " 1");
@@ -174,7 +255,7 @@ final class DirectRouteWindows {
             overwriteAtSuccessor(lost);
         }
         Thread.sleep(window.random.millis(0, 1_000));
-        deliverLate(lost, "a former leader has forwarded a lost write after a later one");
+        deliverLate(lost.write, "a former leader has forwarded a lost write after a later one");
     }
 
     private void overwriteAtSuccessor(LostWrite lost) throws InterruptedException, MissedException {
@@ -187,7 +268,7 @@ final class DirectRouteWindows {
         LostWrite lost = loseWrite(owner, "SET " + key + " 1");
         window.move();
         window.call(lost.writer, "SET " + key + " 2");
-        deliverLate(lost, "a shard's former owner has forwarded a lost write after a later one");
+        deliverLate(lost.write, "a shard's former owner has forwarded a lost write after a later one");
         window.rules.count(SafetyRule.FORMER_OWNER_RETURNS_LATE_WRITE);
     }
 
@@ -198,7 +279,7 @@ final class DirectRouteWindows {
         Interception write = withhold(receiver, Interception.containing(key));
         CompletableFuture<Reply> reply = window.start(writer, command);
         window.await("the first write", write::hasMatched);
-        Runnable repair = loseWithoutRevocation(write, receiver);
+        Runnable repair = loseWithoutRevocation(write, follower, receiver);
         window.require("a failed write", !reply.join().succeeded());
         return new LostWrite(writer, write, repair);
     }
@@ -225,8 +306,8 @@ final class DirectRouteWindows {
         return hasWaited;
     }
 
-    private void deliverLate(LostWrite lost, String violation) throws InterruptedException {
-        lost.write.close();
+    private void deliverLate(Interception write, String violation) throws InterruptedException {
+        write.close();
         window.awaitEffects();
         window.expect("GET " + key, "2", violation);
     }
@@ -238,7 +319,7 @@ final class DirectRouteWindows {
         Interception pause = withhold(owner, Interception.containing("queue.pause"));
         client.send("'command':'queue.pause" + queue);
         window.await("the direct write", pause::hasMatched);
-        Runnable repair = loseWithoutRevocation(pause, owner);
+        Runnable repair = loseWithoutRevocation(pause, follower, owner);
         client.send("'command':'queue.pause" + queue);
         for (Reply reply : List.of(client.receive(), client.receive())) {
             if (!reply.hasCode(code -> code == ErrorCode.NO_LEADER || code == ErrorCode.LEADER_LOST)) {
@@ -334,12 +415,19 @@ final class DirectRouteWindows {
         }
     }
 
-    /** Breaks the connection of a withheld write. The follower can neither revoke its ticket nor connect, until the result is run. */
-    private Runnable loseWithoutRevocation(Interception write, SimulatedNode receiver) {
-        Interception revocation = withhold(receiver, Interception.containing(HeaderNames.MEMBER_HEARTBEAT.toString()));
-        SimulatedNetwork.Handle refusal =
-                window.inject(window.network.refuse(follower.host(), receiver.host(), port -> port == Ports.HTTP));
+    /** Breaks the connection of a withheld write. Its sender cannot revoke the ticket until the result is run. */
+    private Runnable loseWithoutRevocation(Interception write, SimulatedNode sender, SimulatedNode receiver) {
+        Runnable repair = preventRevocation(sender, receiver);
         write.resetSender();
+        return repair;
+    }
+
+    /** The sender can neither revoke a ticket nor connect, until the result is run. */
+    private Runnable preventRevocation(SimulatedNode sender, SimulatedNode receiver) {
+        Interception revocation =
+                withhold(sender, receiver, Interception.containing(HeaderNames.MEMBER_HEARTBEAT.toString()));
+        SimulatedNetwork.Handle refusal =
+                window.inject(window.network.refuse(sender.host(), receiver.host(), port -> port == Ports.HTTP));
         return () -> {
             refusal.close();
             revocation.close();
@@ -347,7 +435,11 @@ final class DirectRouteWindows {
     }
 
     private Interception withhold(SimulatedNode receiver, Predicate<Object> payloads) {
-        return window.inject(window.network.withhold(follower.host(), receiver.host(), payloads));
+        return withhold(follower, receiver, payloads);
+    }
+
+    private Interception withhold(SimulatedNode sender, SimulatedNode receiver, Predicate<Object> payloads) {
+        return window.inject(window.network.withhold(sender.host(), receiver.host(), payloads));
     }
 
     /** Stores the scores of a set, multiplied by 10. A follower cannot tell the keys if an option is in base64. */
