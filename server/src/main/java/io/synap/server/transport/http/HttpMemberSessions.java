@@ -97,11 +97,11 @@ final class HttpMemberSessions {
     }
 
     private static long epochOf(HttpClientResponse response) {
-        if (isRefusal(response)) {
+        String epoch = response.getHeader(HeaderNames.MEMBER_EPOCH);
+        if (epoch == null || isRefusal(response)) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        String epoch = response.getHeader(HeaderNames.MEMBER_EPOCH);
-        return epoch == null ? MemberSessionClient.NO_EPOCH : Long.parseLong(epoch);
+        return Long.parseLong(epoch);
     }
 
     /**
