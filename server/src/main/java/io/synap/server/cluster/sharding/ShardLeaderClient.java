@@ -185,17 +185,15 @@ public final class ShardLeaderClient implements Closeable {
     }
 
     private ShardGroupRpcConnection connectToLeader(List<ClusterMember> candidates) throws IOException {
-        RaftGroupClient groupClient = raftClient.newClientFor(candidates);
         IOException failure = new IOException("the group of " + ClusterTopology.encode(candidates)
                 + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
-        for (ClusterMember candidate : candidates) {
+        HedgedDiscovery discovery = new HedgedDiscovery(raftClient, candidates, failure::addSuppressed);
+        for (RaftGroupClient groupClient = discovery.next(); groupClient != null; groupClient = discovery.next()) {
             try {
-                if (groupClient.discoverAndAdoptCluster(candidate) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    ClusterStatus status = groupClient.fetchClusterStatus();
-                    if (!status.leader().isEmpty()) {
-                        leaderTerm = status.term();
-                        return groupClient.connect(status.leader(), timeout);
-                    }
+                ClusterStatus status = groupClient.fetchClusterStatus();
+                if (!status.leader().isEmpty()) {
+                    leaderTerm = status.term();
+                    return groupClient.connect(status.leader(), timeout);
                 }
             } catch (IOException
                     | IllegalArgumentException

@@ -53,20 +53,12 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient
         if (node.groups().recognition().isCopyFor(group)) {
             throw new RpcRefusedException(node.groups().recognition().notice());
         }
-        RaftGroupClient groupClient = raftClient.newClientFor(knownMembers);
         IOException failure = new IOException("no member of group " + group + " answers");
-        for (ClusterMember member : knownMembers) {
-            try {
-                if (groupClient.discoverAndAdoptCluster(member) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    return groupClient;
-                }
-            } catch (IOException
-                    | IllegalArgumentException
-                            e) { // An IllegalArgumentException means that the server is no longer a member.
-                failure.addSuppressed(e);
-            }
+        RaftGroupClient groupClient = new HedgedDiscovery(raftClient, knownMembers, failure::addSuppressed).next();
+        if (groupClient == null) {
+            throw failure;
         }
-        throw failure;
+        return groupClient;
     }
 
     ClusterTopology topology() {
