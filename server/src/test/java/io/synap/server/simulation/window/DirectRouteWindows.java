@@ -27,6 +27,9 @@ final class DirectRouteWindows {
     /** Shorter than the timeout of a connection attempt. */
     private static final Duration PROMPT_TIME = Duration.ofSeconds(1);
 
+    /** Covers a search for a group's leader that waits for one timeout, the poll interval, and the next search. */
+    private static final Duration DISCOVERY_TIME = Duration.ofSeconds(5);
+
     /** Ratis lets the only voter of a group lead on after this pause. After ten seconds, it would step down. */
     private static final Duration TOLERATED_PAUSE = Duration.ofSeconds(8);
 
@@ -238,10 +241,7 @@ final class DirectRouteWindows {
         window.await("the owner's step-down", () -> !owner.isLeader());
         lost.repair.run();
         window.await("the owner's election", owner::isLeader);
-        Reply reply = lost.writer.call("SET " + key + " 2");
-        if (!reply.succeeded()) {
-            throw new AssertionError("silent members have hidden a group's leader: " + reply.text());
-        }
+        expectWithin(DISCOVERY_TIME, lost.writer, "SET " + key + " 2", "silent members have delayed a write");
         deliverLate(lost.write, "an owner has executed a lost write after it was elected again");
     }
 
@@ -408,9 +408,13 @@ final class DirectRouteWindows {
     }
 
     private void expectPromptly(WindowClient sender, String command, String violation) {
+        expectWithin(PROMPT_TIME, sender, command, violation);
+    }
+
+    private void expectWithin(Duration limit, WindowClient sender, String command, String violation) {
         long start = window.now();
         Reply reply = sender.call(command);
-        if (!reply.succeeded() || window.now() - start > PROMPT_TIME.toNanos()) {
+        if (!reply.succeeded() || window.now() - start > limit.toNanos()) {
             throw new AssertionError(violation + ": " + command + " returns " + reply.text());
         }
     }
