@@ -188,7 +188,12 @@ public final class LeaderRouter {
         }
         // A relay needs no fence, and its leader can be too old to confirm one.
         if (!node.isNonLeaderMember() || !LeaderForwardingPolicy.isRelay(node)) {
-            node.groups().otherGroups().forEach(leaderTracker.sessionClient()::fenceRelayedWrites);
+            for (int group : node.groups().otherGroups()) {
+                Server owner = currentLeader(group);
+                if (owner != null) {
+                    leaderTracker.sessionClient().fenceRelayedWrites(owner);
+                }
+            }
         }
         leaderTracker.sessionClient().tick(owner -> node.groups().shardsLedBy(owner) != 0);
         leaderTracker.sessionTable().expire();

@@ -22,6 +22,9 @@ final class HedgedDiscovery {
     /** How long a member is asked alone. */
     private static final long HEDGE_MILLIS = 250;
 
+    /** How long the silent members are awaited after another one has answered. It covers a first TLS handshake. */
+    private static final long GRACE_MILLIS = 1_000;
+
     private final RaftGroupClient raftClient;
     private final List<ClusterMember> members;
     private final Iterator<ClusterMember> unasked;
@@ -40,7 +43,7 @@ final class HedgedDiscovery {
 
     /**
      * Returns a client with the cluster ID and the member list of the next member that answers, or null if there is
-     * none. After the first result, it gives up on silent members.
+     * none. After the first result, it gives up on silent members sooner.
      */
     @Nullable
     RaftGroupClient next() throws IOException {
@@ -81,10 +84,11 @@ final class HedgedDiscovery {
 
     private @Nullable CompletableFuture<Optional<RaftGroupClient>> awaitResponse() throws InterruptedIOException {
         try {
+            if (unasked.hasNext()) {
+                return completed.poll(HEDGE_MILLIS, TimeUnit.MILLISECONDS);
+            }
             // Each call ends after its own timeout.
-            return unasked.hasNext() || hasFoundAny
-                    ? completed.poll(HEDGE_MILLIS, TimeUnit.MILLISECONDS)
-                    : completed.take();
+            return hasFoundAny ? completed.poll(GRACE_MILLIS, TimeUnit.MILLISECONDS) : completed.take();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the discovery of a shard group was interrupted");

@@ -43,10 +43,10 @@ public final class MemberSessionClient {
         CompletableFuture<Long> send(Server leader, SessionHeartbeat heartbeat);
     }
 
-    /** Asks the leader of this node's group to call {@link #confirmFence} for another group. */
+    /** Asks the leader of this node's group to call {@link #confirmFence} for the leader of another group. */
     public interface FenceTransport {
         /** Fails if the leader refuses, or after a timeout. It does not block. */
-        CompletableFuture<?> send(Server ownLeader, int group);
+        CompletableFuture<?> send(Server ownLeader, Server owner);
     }
 
     /** The permission to forward one connection or one HTTP request. Thread-safe. */
@@ -110,9 +110,11 @@ public final class MemberSessionClient {
     /** This many revocations fit into the smallest {@code http.header_bytes_max}. */
     static final int REVOCATIONS_PER_HEARTBEAT = 48;
 
+    /** The longest pause between two attempts to reach a leader. */
+    static final long BACKOFF_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+
     private static final Logger LOG = LoggerFactory.getLogger(MemberSessionClient.class);
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long BACKOFF_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
      * Tickets are issued only this long after the last confirmed heartbeat was sent. Half the session timeout leaves a
@@ -130,7 +132,7 @@ public final class MemberSessionClient {
     private final LongSupplier nanoClock;
     private final LongSupplier random;
     private final Supplier<@Nullable Server> ownLeader;
-    private final RelayFence relayFence = new RelayFence(this::requestConfirmation);
+    private final RelayFence relayFence;
 
     /** It is written under this object's lock, and read without it. */
     private volatile List<Server> unconfirmedOwners = List.of();
@@ -155,6 +157,7 @@ public final class MemberSessionClient {
         this.nanoClock = nanoClock;
         this.random = random;
         this.ownLeader = ownLeader;
+        this.relayFence = new RelayFence(nanoClock, this::requestConfirmation);
     }
 
     /** Sets the transport for leaders with an HTTP port. */
@@ -192,7 +195,7 @@ public final class MemberSessionClient {
      */
     public CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRelay) {
         if (leader.group() != ShardGroupTopology.OWN) {
-            return relayFence.whenFenced(leader.group()).thenCompose(_ -> requestSessionTicket(leader, ownGroup));
+            return relayFence.whenFenced(leader).thenCompose(_ -> requestSessionTicket(leader, ownGroup));
         }
         CompletableFuture<Ticket> ticket = requestSessionTicket(leader, ownGroup);
         return isRelay
@@ -214,13 +217,13 @@ public final class MemberSessionClient {
         return ticket;
     }
 
-    /** Starts to fence the lost relayed writes, so that a later request for this group does not need the own leader. */
-    public void fenceRelayedWrites(int group) {
-        var _ = relayFence.whenFenced(group);
+    /** Starts to fence the lost relayed writes, so that a later request for this owner does not need the own leader. */
+    public void fenceRelayedWrites(Server owner) {
+        var _ = relayFence.whenFenced(owner);
     }
 
     /** The own leader revokes its tickets when it learns of this node's revocations, so these go first. */
-    private synchronized CompletableFuture<?> requestConfirmation(int group) {
+    private synchronized CompletableFuture<?> requestConfirmation(Server owner) {
         if (leadingTerm != SessionHeartbeat.NOT_LEADING) {
             // This node's own tickets wait until the owner knows the term, which ends the former leader's session.
             return CompletableFuture.completedFuture(null);
@@ -229,7 +232,7 @@ public final class MemberSessionClient {
         FenceTransport transport = fenceTransport;
         return leader == null || transport == null || leader.ports().http() == 0
                 ? noLeader()
-                : requestSessionTicket(leader, ShardGroupTopology.OWN).thenCompose(_ -> transport.send(leader, group));
+                : requestSessionTicket(leader, ShardGroupTopology.OWN).thenCompose(_ -> transport.send(leader, owner));
     }
 
     /**
@@ -237,9 +240,10 @@ public final class MemberSessionClient {
      * confirmed this leader's revocations, and its term, which ends the session of a former leader.
      *
      * @param owner the leader of another group; null if it is not known
+     * @param expectedToken the token of the server that the follower takes for that leader
      */
-    public synchronized CompletableFuture<Long> confirmFence(@Nullable Server owner, int ownGroup) {
-        return owner == null || leadingTerm == SessionHeartbeat.NOT_LEADING
+    public synchronized CompletableFuture<Long> confirmFence(@Nullable Server owner, String expectedToken, int ownGroup) {
+        return owner == null || !owner.token().equals(expectedToken) || leadingTerm == SessionHeartbeat.NOT_LEADING
                 ? noLeader()
                 : requestSessionTicket(owner, ownGroup).thenApply(ticket -> ticket.epoch);
     }

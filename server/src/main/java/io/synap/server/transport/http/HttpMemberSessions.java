@@ -73,8 +73,8 @@ final class HttpMemberSessions {
         MemberSessionClient sessions = leadership.sessionClient();
         sessions.setHttpTransport(LeaderRouter.heartbeatTransportOn(
                 context, (leader, heartbeat) -> send(leader, HeaderNames.MEMBER_HEARTBEAT, heartbeat.text())));
-        sessions.setFenceTransport((leader, group) ->
-                LeaderRouter.callOn(context, () -> send(leader, HeaderNames.MEMBER_FENCE, Integer.toString(group))));
+        sessions.setFenceTransport((leader, owner) ->
+                LeaderRouter.callOn(context, () -> send(leader, HeaderNames.MEMBER_FENCE, owner.group() + " " + owner.token())));
     }
 
     /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */
@@ -122,7 +122,7 @@ final class HttpMemberSessions {
             return true;
         }
         if (fence != null && leadership.isValidToken(token)) {
-            respond(request, () -> confirmFence(Integer.parseInt(fence)));
+            respond(request, () -> confirmFence(fence));
             return true;
         }
         String ticket = request.getHeader(HeaderNames.MEMBER_TICKET);
@@ -149,8 +149,10 @@ final class HttpMemberSessions {
                 request.getHeader(HeaderNames.UPGRADE) == null ? request.response()::ended : () -> false);
     }
 
-    private CompletableFuture<Long> confirmFence(int group) {
-        return leadership.sessionClient().confirmFence(topology.leader(group), topology.ownGroup());
+    private CompletableFuture<Long> confirmFence(String groupAndToken) {
+        String[] parts = groupAndToken.split(" ", 2);
+        Server owner = topology.leader(Integer.parseInt(parts[0]));
+        return leadership.sessionClient().confirmFence(owner, parts[1], topology.ownGroup());
     }
 
     private void respond(HttpServerRequest request, Supplier<CompletableFuture<Long>> handler) {

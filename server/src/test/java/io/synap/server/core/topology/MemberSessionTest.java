@@ -41,8 +41,8 @@ class MemberSessionTest {
 
     private MemberSessionClient start(String name) {
         MemberSessionClient client = new MemberSessionClient(name, () -> nanos, () -> --incarnations, () -> ownLeader);
-        client.setFenceTransport((leader, group) -> {
-            fences.add(new Fence(leader, group, new CompletableFuture<>()));
+        client.setFenceTransport((leader, owner) -> {
+            fences.add(new Fence(leader, owner.group(), new CompletableFuture<>()));
             return fences.getLast().result;
         });
         client.setHttpTransport((_, heartbeat) -> {
@@ -176,6 +176,7 @@ class MemberSessionTest {
         assertThat(ticket(member)).isCompletedExceptionally();
 
         ownLeader = OWN_SUCCESSOR;
+        advanceSeconds(1);
 
         assertThat(ticket(member)).isNotDone();
         assertThat(fences).extracting(Fence::leader).containsExactly(OWN_SUCCESSOR);
@@ -195,7 +196,7 @@ class MemberSessionTest {
     void fenceThatFailsForOneGroupDelaysNoOtherGroupAndIsRequestedAgain() {
         relayedTicket().reportLostRequest();
         CompletableFuture<Ticket> unreachable = ticket(member);
-        member.fenceRelayedWrites(3);
+        member.fenceRelayedWrites(LEADER.withGroup(3));
         assertThat(fences).extracting(Fence::group).containsExactly(2, 3);
 
         fences.getLast().result.complete(null);
@@ -205,8 +206,24 @@ class MemberSessionTest {
         fences.getFirst().result.completeExceptionally(new IOException("timeout"));
 
         assertThat(unreachable).isCompletedExceptionally();
+        assertThat(ticket(member)).as("during the backoff").isCompletedExceptionally();
+        advanceSeconds(1);
         assertThat(ticket(member)).isNotDone();
         assertThat(fences).extracting(Fence::group).containsExactly(2, 3, 2);
+    }
+
+    @Test
+    void fenceOfAnOwnerDoesNotHoldForItsSuccessor() {
+        relayedTicket().reportLostRequest();
+        member.fenceRelayedWrites(LEADER);
+        fences.getFirst().result.complete(null);
+        Server successor = new Server("m2", "localhost", new ClientPorts(1, 2), "successor").withGroup(2);
+
+        CompletableFuture<Ticket> direct = member.requestTicket(successor, 1, /* isRelay= */ false);
+
+        assertThat(direct).isNotDone();
+        fences.getLast().result.complete(null);
+        assertThat(direct).isCompleted();
     }
 
     @Test
@@ -229,13 +246,14 @@ class MemberSessionTest {
     @Test
     void onlyALeaderConfirmsAFenceAndOnlyAfterTheOwnerHasClosedTheLostConnection() {
         Ticket lost = connect(member);
-        assertThat(member.confirmFence(LEADER, 1)).isCompletedExceptionally();
+        assertThat(member.confirmFence(LEADER, LEADER.token(), 1)).isCompletedExceptionally();
         member.setLeadingTerm(4);
-        assertThat(member.confirmFence(null, 1)).isCompletedExceptionally();
+        assertThat(member.confirmFence(null, LEADER.token(), 1)).isCompletedExceptionally();
+        assertThat(member.confirmFence(LEADER, "successor", 1)).isCompletedExceptionally();
         closing = new CompletableFuture<>();
         lost.revoke();
 
-        CompletableFuture<Long> confirmation = member.confirmFence(LEADER, 1);
+        CompletableFuture<Long> confirmation = member.confirmFence(LEADER, LEADER.token(), 1);
 
         assertThat(confirmation).isNotDone();
         closing.complete(null);
