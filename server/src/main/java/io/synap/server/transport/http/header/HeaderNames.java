@@ -49,7 +49,7 @@ public final class HeaderNames {
     /** Opens or renews a member's session. */
     public static final CharSequence MEMBER_HEARTBEAT = HttpHeaders.createOptimized("x-synap-member-heartbeat");
 
-    /** The number of the shard group in which a follower asks its leader to fence the lost writes that it has relayed. */
+    /** A shard group and the token of its leader, where a follower asks for a fence of its lost relayed writes. */
     public static final CharSequence MEMBER_FENCE = HttpHeaders.createOptimized("x-synap-member-fence");
 
     /** The response header with the session's epoch, or with the refusal of a heartbeat or ticket. */
