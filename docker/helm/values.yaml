@@ -20,6 +20,8 @@ cluster:
   antiAffinity:
     required: true
     topologyKey: kubernetes.io/hostname
+  # Refuses an upgrade unless docker/kubernetes/rollout-policy.yaml is applied. Without that policy, a rollout can cost the quorum.
+  requireRolloutPolicy: true
 
 # An existing Secret with SYNAP_AUTH_ADMIN_KEY and, for a cluster, SYNAP_REPLICATION_SECRET. By default, NAME.
 # All its keys become environment variables.

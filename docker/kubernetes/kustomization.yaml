@@ -2,6 +2,7 @@
 #
 #   cp docker/kubernetes/.env.example docker/kubernetes/.env     (and set both values in it)
 #   docker/certificate docker/kubernetes/tls '*.synap-members' '*.synap-groups'
+#   kubectl apply --filename docker/kubernetes/rollout-policy.yaml
 #   kubectl apply --kustomize docker/kubernetes
 resources:
   - synap.yaml

@@ -18,7 +18,7 @@ API_PORT = 16443
 GATEWAY = "198.18.0.1"
 SERVICE_RANGE = "198.19.0.0/24"
 WAIT_SECONDS_MAX = 300
-CONTROLLERS = "statefulset,job,endpointslice,serviceaccount,root-ca-cert-publisher,persistentvolume-binder,garbagecollector"
+CONTROLLERS = "statefulset,disruption,job,endpointslice,serviceaccount,root-ca-cert-publisher,persistentvolume-binder,garbagecollector"
 
 T = TypeVar("T")
 # The failures of background threads. They end the next wait.
@@ -91,7 +91,7 @@ class ControlPlane:
         client = (f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0")
         background(
             self._serve, "kube-controller-manager", *client, f"--controllers={CONTROLLERS}", f"--root-ca-file={pki}/ca.crt",
-            f"--flex-volume-plugin-dir={folder}/plugins")
+            f"--flex-volume-plugin-dir={folder}/plugins", "--use-service-account-credentials")
         background(self._serve, "kube-scheduler", *client)
 
     def _serve(self, *command: str) -> None:

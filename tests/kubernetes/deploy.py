@@ -37,6 +37,8 @@ from network import Network, resolver_config
 
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child"]
 CHART = CHECKOUT / "docker/helm"
+ROLLOUT_POLICY = CHECKOUT / "docker/kubernetes/rollout-policy.yaml"
+POLICY_BINDINGS = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings"
 LAST_RELEASE = "47417f3"
 ADMIN_KEY = secrets.token_hex(16)
 ENV_FILE = f"SYNAP_AUTH_ADMIN_KEY={ADMIN_KEY}\nSYNAP_REPLICATION_SECRET={secrets.token_hex(16)}\n"
@@ -143,6 +145,14 @@ class Release:
         self.namespace.helm("upgrade", self.name, CHART, *self.options, *options)
         self.namespace.await_rollout()
 
+    def check_refused(self, values: str, reason: str) -> None:
+        try:
+            self.namespace.helm("upgrade", self.name, CHART, *self.options, f"--set={values}")
+        except CommandError as error:
+            assert reason in str(error), values
+        else:
+            raise AssertionError(f"the chart accepts {values}")
+
     def connect(self, host: str, port: int, server_name: str = "") -> socket.socket:
         connection = socket.create_connection((host, port), timeout=30)
         return self.tls.wrap_socket(connection, server_hostname=server_name or host) if self.tls else connection
@@ -200,6 +210,120 @@ class Release:
         self.check_data()
 
 
+class ScriptedGroup:
+    """A StatefulSet whose pods fit no node, so that the test decides when they are ready. Confined to the main thread."""
+
+    def __init__(self, namespace: Namespace, name: str) -> None:
+        self.namespace, self.name = namespace, name
+        self.uids = self.await_pods(3)
+        self.set_ready(True, 0, 1, 2)
+        self.await_healthy(3)
+
+    def pods(self) -> dict[int, str]:
+        found = [each["metadata"] for each in self.namespace.get("pods")["items"]]
+        return {int(each["name"][-1]): each["uid"] for each in found if each["generateName"] == f"{self.name}-"}
+
+    def await_pods(self, count: int) -> dict[int, str]:
+        until(f"{self.name} has {count} pods", lambda: len(self.pods()) == count)
+        return self.pods()
+
+    def patch(self, ordinal: int, subresource: str, **fields: object) -> None:
+        self.namespace.api.call("PATCH", f"namespaces/{self.namespace.name}/pods/{self.name}-{ordinal}{subresource}", fields)
+
+    def set_ready(self, is_ready: bool, *ordinals: int) -> None:
+        # The time is in the past, so that minReadySeconds has elapsed.
+        ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": "2020-01-01T00:00:00Z"}
+        for ordinal in ordinals:
+            self.patch(ordinal, "/status", status={"phase": "Running", "conditions": [ready]})
+
+    def await_healthy(self, count: int) -> None:
+        until(f"the budget of {self.name} counts {count} healthy pods",
+              lambda: self.namespace.get(f"poddisruptionbudgets/{self.name}", "policy")["status"]["currentHealthy"] == count)
+
+    def change_template(self) -> None:
+        template = {"metadata": {"annotations": {"revision": secrets.token_hex(4)}}}
+        self.namespace.kubectl("patch", "statefulset", self.name, f"--patch={json.dumps({'spec': {'template': template}})}")
+
+    def scale_to_zero(self) -> None:
+        def is_observed() -> bool:
+            found = self.namespace.get(f"statefulsets/{self.name}", "apps")
+            return bool(found["status"]["observedGeneration"] == found["metadata"]["generation"])
+
+        self.namespace.kubectl("scale", "statefulset", self.name, "--replicas=0")
+        until(f"the controllers know that {self.name} is scaled to zero", is_observed)
+
+    def await_refusal(self, ordinal: int) -> None:
+        """The controller tries to delete this pod, which stays."""
+        def is_refused() -> bool:
+            assert self.pods().get(ordinal) == self.uids[ordinal], f"the rollout has deleted {self.name}-{ordinal}"
+            events = self.namespace.get("events?fieldSelector=reason=FailedDelete")["items"]
+            return any(f"Pod {self.name}-{ordinal} " in each["message"] and "the rollout waits" in each["message"] for each in events)
+
+        until(f"the rollout waits at {self.name}-{ordinal}", is_refused)
+
+    def await_replacement(self, ordinal: int) -> None:
+        until(f"{self.name}-{ordinal} is replaced", lambda: self.pods().get(ordinal) not in (None, self.uids[ordinal]))
+        self.uids[ordinal] = self.pods()[ordinal]
+
+
+def rollout(namespace: Namespace) -> None:
+    """A rollout stops no ready member while another one of its group is unavailable. No pod runs."""
+    release = Release(namespace, "synap", "--set=nodeSelector.absent=label,cluster.groups={g2,g3}")
+    namespace.helm("install", "synap", CHART, *release.options)
+    first, second, third = (ScriptedGroup(namespace, name) for name in ("synap", "synap-g2", "synap-g3"))
+
+    # A member with a lower ordinal is down before the rollout begins.
+    first.set_ready(False, 0)
+    first.await_healthy(2)
+    first.change_template()
+    first.await_refusal(2)
+
+    # Another group proceeds, and a corrected template replaces the pod that has not become ready.
+    for _ in range(2):
+        second.change_template()
+        second.await_replacement(2)
+    # The template changes again while the second member restarts. Deleting that pod by hand lets the rollout continue.
+    second.set_ready(True, 2)
+    second.await_replacement(1)
+    second.await_healthy(2)
+    second.change_template()
+    second.await_refusal(2)
+    namespace.kubectl("delete", "pod", "synap-g2-1", "--wait=false")
+    second.await_replacement(1)
+    second.set_ready(True, 1)
+    second.await_replacement(2)
+
+    # A terminating member still reports that it is ready.
+    third.patch(0, "", metadata={"finalizers": ["example.com/shutdown"]})
+    namespace.kubectl("delete", "pod", "synap-g3-0", "--wait=false")
+    third.await_healthy(2)
+    third.change_template()
+    third.await_refusal(2)
+    third.patch(0, "", metadata={"finalizers": None})
+    third.await_replacement(0)
+    # A scale-in waits too, because the budget learns of it only when a pod changes.
+    third.scale_to_zero()
+    namespace.kubectl("delete", "pod", "synap-g3-0", "--wait=false", "--ignore-not-found")
+    third.await_pods(0)
+
+    assert first.pods() == first.uids
+    first.set_ready(True, 0)
+    for ordinal in (2, 1, 0):
+        first.await_replacement(ordinal)
+        first.set_ready(True, ordinal)
+    first.scale_to_zero()
+    first.await_pods(0)
+
+    # A copy stays meanwhile, because the API server stops watching the budgets without a binding.
+    binding = namespace.api.call("GET", f"{POLICY_BINDINGS}/synap-rollouts")
+    namespace.api.call("POST", POLICY_BINDINGS, {"metadata": {"name": "copy"}, "spec": binding["spec"]})
+    namespace.api.call("DELETE", f"{POLICY_BINDINGS}/synap-rollouts")
+    release.check_refused("cluster.members=3", "could cost the quorum")
+    namespace.helm("upgrade", "synap", CHART, *release.options, "--set=cluster.requireRolloutPolicy=false", "--dry-run=server")
+    namespace.kubectl("apply", "--filename", ROLLOUT_POLICY)
+    namespace.api.call("DELETE", f"{POLICY_BINDINGS}/copy")
+
+
 def manifests(namespace: Namespace) -> None:
     """The plain manifests are generated, those of the last release can be upgraded, and Helm can adopt them. No pod runs."""
     copy = shutil.copytree(CHECKOUT / "docker", namespace.folder / "docker", ignore=shutil.ignore_patterns("tls", ".env"))
@@ -236,12 +360,7 @@ def manifests(namespace: Namespace) -> None:
     arguments = specifications()[0]["template"]["spec"]["containers"][0]["args"]
     assert arguments[1:] == ["--set=memory.max=1gb", '--set=metrics.labels={"region":"eu"}', "--set=resp.connections_max=1000000"], arguments
     for refused, reason in REFUSED_VALUES.items():
-        try:
-            namespace.helm("upgrade", "synap", CHART, f"--set={refused}")
-        except CommandError as error:
-            assert reason in str(error), refused
-        else:
-            raise AssertionError(f"the chart accepts {refused}")
+        Release(namespace, "synap").check_refused(refused, reason)
 
 
 def standalone(namespace: Namespace) -> None:
@@ -298,7 +417,7 @@ def upgrade(namespace: Namespace) -> None:
     release.check_data(f"synap-3.synap-members.{namespace.name}.svc.cluster.local")
 
 
-SCENARIOS = {each.__name__: each for each in (manifests, standalone, groups, upgrade)}
+SCENARIOS = {each.__name__: each for each in (manifests, rollout, standalone, groups, upgrade)}
 
 
 def start_kubernetes(folder: Path, images: dict[str, Path]) -> ControlPlane:
@@ -326,6 +445,7 @@ def start_kubernetes(folder: Path, images: dict[str, Path]) -> ControlPlane:
             "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"kind": kind, "plural": f"{kind.lower()}s"},
                      "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]},
         })
+    run("kubectl", "apply", "--filename", ROLLOUT_POLICY)
     until("the controllers run", lambda: api.call("GET", "namespaces/default/serviceaccounts/default"))
     return api
 

@@ -32,6 +32,12 @@
     {{- if ne (contains "SYNAP_CLUSTER_ENABLED" (toJson .spec.template)) $.Values.cluster.enabled }}
       {{- fail "an upgrade cannot change cluster.enabled; back up the release, and restore it as another one" }}
     {{- end }}
+    {{- /* With --reuse-values, the value is absent after a chart that lacked it. */}}
+    {{- if and $.Values.cluster.enabled (dig "requireRolloutPolicy" true $.Values.cluster) }}
+      {{- if not (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" "synap-rollouts") }}
+        {{- fail "this rollout could cost the quorum; first apply docker/kubernetes/rollout-policy.yaml, or set cluster.requireRolloutPolicy=false" }}
+      {{- end }}
+    {{- end }}
   {{- end }}
   {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
     {{- $labels := .metadata.labels | default dict }}

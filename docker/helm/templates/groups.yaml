@@ -15,7 +15,7 @@
 {{- $takesBackups := and $isFirst $.Values.backup.interval }}
 {{- if $cluster.enabled }}
 ---
-# Members are stopped one at a time, so that a majority always runs.
+# Evictions stop one member at a time. So do rollouts, through rollout-policy.yaml, which needs the name of the StatefulSet here.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

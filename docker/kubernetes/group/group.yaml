@@ -1,5 +1,5 @@
 # Generated from docker/helm/templates/groups.yaml by docker/kubernetes/generate.
-# Members are stopped one at a time, so that a majority always runs.
+# Evictions stop one member at a time. So do rollouts, through rollout-policy.yaml, which needs the name of the StatefulSet here.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
