@@ -114,6 +114,8 @@
     <version.prometheus>1.10.0</version.prometheus>
     <version.protobuf>4.37.1</version.protobuf>
     <version.ratis>3.3.1</version.ratis>
+    <!-- Ratis asks for 1.1.0, whose Netty lacks security fixes. Review SECURITY.md when this changes. -->
+    <version.ratis-thirdparty>1.1.2</version.ratis-thirdparty>
     <version.re2j>1.9</version.re2j>
     <version.servlet>6.0.0</version.servlet>
     <version.slf4j>2.0.20</version.slf4j>
@@ -357,6 +359,11 @@
         <version>${version.ratis}</version>
       </dependency>
       <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-thirdparty-misc</artifactId>
+        <version>${version.ratis-thirdparty}</version>
+      </dependency>
+      <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-simple</artifactId>
         <version>${version.slf4j}</version>
@@ -577,7 +584,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <version>1.9.0</version>
+          <version>1.10.2</version>
           <configuration>
             <flattenMode>oss</flattenMode>
             <outputDirectory>${project.build.directory}</outputDirectory>
@@ -596,7 +603,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -668,7 +675,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -711,7 +718,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <inherited>false</inherited>
         <executions>
           <execution>

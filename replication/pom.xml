@@ -45,6 +45,11 @@
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-metrics-api</artifactId>
     </dependency>
+    <!-- Ratis' shaded gRPC and Netty. Applications that embed the server get its version only from a direct dependency. -->
+    <dependency>
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-thirdparty-misc</artifactId>
+    </dependency>
     <!-- The state of the simulated servers. -->
     <dependency>
       <groupId>io.synap</groupId>
