@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.scheduler.ClusterScheduler;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.hook.HookClient;
@@ -34,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * (execution state). The request then takes these steps:
  *
  * <ol>
- *   <li>The registry looks up the command.
- *   <li>{@link #routeAndAdmit} applies backpressure, routes the request, calls {@link AccessControl}, and binds the request to
- *       its idempotency session or fences its earlier attempts.
+ *   <li>The transport chooses a {@link RequestRoute}. A request that it forwards takes no further step on this node.
+ *   <li>{@link #admit} applies backpressure, awaits the route's read fence, calls {@link AccessControl}, and binds the
+ *       request to its idempotency session or fences its earlier attempts.
  *   <li>A field that the command's descriptor does not declare is refused.
  *   <li>The handler runs on the calling thread and writes the result, unless the command is queued for a transaction.
  *   <li>The scheduler holds the response until the required fsync, Raft commit or replica acknowledgements are done.
@@ -96,23 +97,23 @@ public final class CommandExecutor {
     }
 
     /**
-     * Executes the named command, in an idempotency session if one is given. Returns false if it was forwarded instead.
+     * Executes the named command, in an idempotency session if one is given.
      *
      * @param reply the command's reply, which also records its metrics
-     * @throws SynapException UNKNOWN_COMMAND, INVALID_ARGUMENT for an unknown field, or an error of {@link #routeAndAdmit}
+     * @throws SynapException UNKNOWN_COMMAND, INVALID_ARGUMENT for an unknown field, or an error of {@link #admit}
      */
-    public boolean execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
-        CommandRegistry.Entry command = registry.find(name);
-        if (command == null) {
-            throw registry.unknownCommandError(name);
-        }
-        if (!routeAndAdmit(reply, command.spec(), command.counter(), session)) {
-            return false;
-        }
+    public void execute(
+            PendingReply reply,
+            String name,
+            RequestRoute route,
+            @Nullable IdempotencySequencer session,
+            CommandCall call) {
+        CommandRegistry.Entry command = registry.require(name);
+        admit(reply, command.spec(), command.counter(), route, session);
         // A transaction checks the fields of a command that it queues, because a refusal aborts it.
         if (transactionInterceptor.test(command.spec(), call)) {
             reply.audit = null;
-            return true;
+            return;
         }
         if (reply.audit != null) {
             reply.audit.call = call;
@@ -121,7 +122,6 @@ public final class CommandExecutor {
             var _ = call.payload().allowOnly(command.payloadSchema(call.identity()));
         }
         command.handler().handle(call);
-        return true;
     }
 
     /**
@@ -181,47 +181,55 @@ public final class CommandExecutor {
         }
     }
 
-    /** Executes or forwards a command whose handler belongs to an open subscription instead of the registry. */
-    public boolean execute(
+    /** Executes a command whose handler belongs to an open subscription instead of the registry. */
+    public void execute(
             PendingReply reply,
             SubscriptionHandle.Command command,
+            RequestRoute route,
             @Nullable IdempotencySequencer session,
             CommandCall call) {
         CommandSpec spec = CommandCatalogue.get(command.name());
-        if (!routeAndAdmit(reply, spec, registry.counter(command.name()), session)) {
-            return false;
-        }
+        admit(reply, spec, registry.counter(command.name()), route, session);
         // The subscription names the resource, and the arguments stand beside the fields of the envelope.
         var _ = call.payload()
                 .allowOnly(shortCommandSchemas.computeIfAbsent(
                         spec, _ -> spec.argumentSchema().and(CommandEnvelope.WITHOUT_PAYLOAD)));
         command.handler().handle(call);
-        return true;
     }
 
     /**
-     * Routes, authorizes and admits a command. Every command passes this method before it has any effect.
+     * Whether a command has to wait for reply memory, or for the end of a CLIENT PAUSE. A transport then does not
+     * forward it yet, but lets {@link #admit} suspend it.
+     */
+    public boolean mustWait(PendingReply reply, CommandSpec command) {
+        return lacksReplyMemory(reply, command) || pauseGate.isPaused(reply, command);
+    }
+
+    private static boolean lacksReplyMemory(PendingReply reply, CommandSpec command) {
+        return reply.isReplyMemoryLow() && command.returnsData();
+    }
+
+    /**
+     * Authorizes and admits a command. Every command passes this method before it has any effect.
      *
+     * @param route the transport's decision. With FORWARDED the handler is aborted, so that the request is forwarded
      * @param session the idempotency session and sequence number that deduplicate retries; null if the request has
      *     none
-     * @return false if the transport has routed the request to another node, so that its handler must not run
      * @throws SynapException if the client has no permission, the command cannot be part of a session, or too many
      *     requests are already waiting for replica acknowledgements
      */
-    public boolean routeAndAdmit(
+    public void admit(
             PendingReply reply,
             CommandSpec command,
             CommandMetricsRecorder.Counter counter,
+            RequestRoute route,
             @Nullable IdempotencySequencer session) {
         reply.setCommand(command, counter);
-        // Backpressure also applies to forwarded commands, because this node buffers their replies.
-        if (reply.isReplyMemoryLow() && command.returnsData()) {
+        if (lacksReplyMemory(reply, command)) {
             throw new ReplyBackpressureException(reply::isReplyMemoryLow);
         }
         pauseGate.suspendIfPaused(reply, command);
-        if (!replyScheduler.router.route(reply, command)) {
-            return false;
-        }
+        replyScheduler.router.applyRoute(reply, route);
         // A handler is restarted after a hook call, after a write that it needed from the leader (a prerequisite), or
         // after a suspension. Its first run was charged to the rate limit, so a restart checks only the permissions.
         if (reply.hookResponses == null && reply.leaderWriteAttempts == 0 && reply.suspendedWork == null) {
@@ -257,7 +265,6 @@ public final class CommandExecutor {
                 access.lateAttempts().fenceAtStart(reply.attempt);
             }
         }
-        return true;
     }
 
     /**

@@ -135,11 +135,15 @@ public final class CommandRegistry {
         return entries.get(name);
     }
 
-    /** Returns the UNKNOWN_COMMAND error, with suggestions of similar names. */
-    public SynapException unknownCommandError(String name) {
+    /** @throws SynapException UNKNOWN_COMMAND, with suggestions of similar names */
+    public Entry require(String name) {
+        Entry entry = entries.get(name);
+        if (entry != null) {
+            return entry;
+        }
         String shown = TextTruncation.abridge(name, SHOWN_CHARS_MAX);
         List<String> nearest = SpellingSuggester.suggest(shown, entries.keySet());
-        return new SynapException(
+        throw new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,
                 "unknown command '" + shown + "'"
                         + (nearest.isEmpty()

@@ -216,7 +216,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return command;
     }
 
-    /** Decides where the command runs. Called only on cluster members. */
+    /** Decides where the command runs in the node's current role. */
     protected RequestRoute route(CommandSpec spec) {
         return RequestRoute.UNROUTED;
     }
@@ -249,13 +249,6 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
             charge = new QuotaCharge(limiter);
         }
         charge.add(kind);
-    }
-
-    /** Refunds the quota of a forwarded request, because the executing node charges it. */
-    final void refundQuota() {
-        if (charge != null) {
-            charge.refund();
-        }
     }
 
     /** Returns the read fence of this request, starting it on the first call. */
@@ -549,6 +542,18 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      */
     protected void setAwaitingOwnWrite(boolean waiting) {
         setAwaitingAsyncWork(waiting);
+    }
+
+    /** Calls {@link #forward}, unless the request may have changed data. The executing node charges and audits it. */
+    protected final boolean tryForward(int shard) {
+        isForwarded = !effects.mayHaveChanged() && forward(shard);
+        if (isForwarded) {
+            audit = null;
+            if (charge != null) {
+                charge.refund();
+            }
+        }
+        return isForwarded;
     }
 
     /**

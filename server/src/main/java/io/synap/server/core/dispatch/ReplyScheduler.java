@@ -136,6 +136,7 @@ public final class ReplyScheduler {
             currentReply = reply;
             reply.handle();
             if (reply.isForwarded) {
+                endSlice();
                 return;
             }
             // Under memory pressure, discard a large reply that can safely be recomputed, and run the handler again

@@ -19,11 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes requests on a cluster member. Confined to one event loop.
+ * Applies the {@link RequestRoute} of a request that runs on this node, and reroutes a request whose handler cannot run
+ * here. Confined to one event loop.
  *
- * <p>A request runs locally, runs locally after a read fence (Raft ReadIndex), or is forwarded to the leader or to the
- * shard group that owns its shard. If a handler fails because the role or the shard's owner has changed, the request is
- * retried or forwarded, provided that it has changed nothing.
+ * <p>If a handler fails because the role has changed or another group serves its shard, the request is retried or handed
+ * back to its transport for forwarding, provided that it has changed nothing.
  *
  * <p>A <em>prerequisite</em> is a write that the leader must execute before a handler can run on this follower.
  */
@@ -54,23 +54,14 @@ final class RequestRouter {
         return Objects.requireNonNull(node.leaderTracker()).links();
     }
 
-    /**
-     * Returns true if the command can run on this node immediately, and false if it was forwarded. Throws if it must wait
-     * for its read fence, or cannot be forwarded.
-     */
-    boolean route(PendingReply reply, CommandSpec command) {
-        // A standalone server needs no routing.
-        if (node.leaderTracker() == null) {
-            return true;
-        }
-        RequestRoute route = reply.route(command);
+    /** Throws unless the handler can run now: the request must wait for its read fence, or needs the leader. */
+    void applyRoute(PendingReply reply, RequestRoute route) {
         reply.setRunsOnNonLeader(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
         if (route == RequestRoute.FENCED) {
             suspendUntilFenced(reply);
-        } else if (route == RequestRoute.FORWARDED && !tryForward(reply, ShardGroupTopology.LEADER)) {
-            throw new SynapException(ErrorCode.NO_LEADER);
+        } else if (route == RequestRoute.FORWARDED) {
+            throw new LeaderRequiredException();
         }
-        return route != RequestRoute.FORWARDED;
     }
 
     private void suspendUntilFenced(PendingReply reply) {
@@ -193,18 +184,9 @@ final class RequestRouter {
         return forwardOrFail(reply, notServed.shard(), notServed);
     }
 
-    private boolean tryForward(PendingReply reply, int shard) {
-        scheduler.endSlice();
-        reply.isForwarded = !reply.effects().mayHaveChanged() && reply.forward(shard);
-        if (reply.isForwarded) {
-            reply.refundQuota();
-            reply.audit = null;
-        }
-        return reply.isForwarded;
-    }
-
     private boolean forwardOrFail(PendingReply reply, int shard, SynapException fallbackError) {
-        if (tryForward(reply, shard)) {
+        scheduler.endSlice();
+        if (reply.tryForward(shard)) {
             return true;
         }
         ReplyScheduler.fail(reply, fallbackError.code() == ErrorCode.MOVED ? movedError(shard) : fallbackError);

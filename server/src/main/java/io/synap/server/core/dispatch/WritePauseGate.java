@@ -28,11 +28,15 @@ final class WritePauseGate {
         this.timers = timers;
     }
 
+    boolean isPaused(PendingReply reply, CommandSpec command) {
+        return clients.areWritesPaused(access.now())
+                && isWrite(command)
+                && !reply.authState().isInProcess();
+    }
+
     /** Suspends a write until the pause ends. It is not executed if its client disconnects before that. */
     void suspendIfPaused(PendingReply reply, CommandSpec command) {
-        if (clients.areWritesPaused(access.now())
-                && isWrite(command)
-                && !reply.authState().isInProcess()) {
+        if (isPaused(reply, command)) {
             CompletableFuture<Void> ended = new CompletableFuture<>();
             poll(reply, ended);
             throw new HandlerSuspendedException(ended, /* survivesDisconnect= */ false);

@@ -62,10 +62,7 @@ final class TransactionPlanner {
     }
 
     PlannedStep.Command planCommand(Step step, boolean isFirstAccessCheck) {
-        CommandRegistry.Entry command = executor.registry().find(step.command());
-        if (command == null) {
-            throw executor.registry().unknownCommandError(step.command());
-        }
+        CommandRegistry.Entry command = executor.registry().require(step.command());
         CommandSpec spec = command.spec();
         if (!canBeStep(spec)) {
             throw RedisStepResolver.notAllowedError(spec.name());

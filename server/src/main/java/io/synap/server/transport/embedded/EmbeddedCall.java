@@ -8,6 +8,7 @@ import io.synap.client.wire.Frames;
 import io.synap.client.wire.WireEvent;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
@@ -165,7 +166,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         try {
             // The response frame has request ID 0, because an in-process call needs no correlation.
             var _ = out().beginResponse(0);
-            loop().commands().execute(this, command, null, this);
+            loop().commands().execute(this, command, RequestRoute.UNROUTED, null, this);
         } catch (WrongLoopException e) {
             needsHomeLoop = true;
             loop().queueForDelivery(this);

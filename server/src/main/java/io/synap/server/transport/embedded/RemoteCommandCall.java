@@ -4,6 +4,7 @@ import io.synap.client.transport.Call;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.RemoteCommand;
@@ -42,10 +43,11 @@ final class RemoteCommandCall extends EmbeddedCall {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "another group cannot send '" + remote.name() + "'");
         }
         executor()
-                .routeAndAdmit(
+                .admit(
                         this,
                         entry.spec(),
                         entry.counter(),
+                        RequestRoute.UNROUTED,
                         remote.session().map(IdempotencySequencer::new).orElse(null));
         entry.spec().routes().stream()
                 .filter(route -> route.template().equals(remote.route()))

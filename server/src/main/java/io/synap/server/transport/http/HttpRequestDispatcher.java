@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A pipelined request waits while the client does not read earlier responses.
  *   <li>{@link HttpAuthenticator} identifies the client.
  *   <li>The connection limit and the origin are checked, and {@link HttpRouter} finds the route.
- *   <li>A follower forwards a request that needs the leader, or serves it after a read fence.
+ *   <li>A follower forwards a request that needs the leader, or serves it after a read fence. It reads the body first if
+ *       it may have to send the request again.
  *   <li>The body is read, within the event loop's memory budget.
  *   <li>The permissions are checked and the handler runs, see {@link ReplyScheduler}.
  *   <li>The response waits until the log position that it depends on is durable.
@@ -160,20 +161,38 @@ final class HttpRequestDispatcher {
             } else if (!routeAndValidate(exchange, exchange.request().method())) {
                 responseWriter.send(exchange);
             } else if (requiresLeader(exchange)) {
-                if (routing.servesLocally(exchange)) {
-                    executeAfterReadFence(exchange);
-                } else if (authFailure != null) {
-                    forwardToAuthenticate(exchange);
-                } else if (routing.readsBodyFirst(exchange)) {
-                    // The request is forwarded once the body has arrived.
-                    readBodyAndRunHandler(exchange);
+                if (authFailure == null && routing.readsBodyFirst(exchange)) {
+                    readBody(exchange, () -> routeBufferedRequest(exchange));
                 } else {
-                    forwarder.forward(exchange, routing.shardOf(exchange), this::readBodyAndRunHandler);
+                    routeOnFollower(exchange, /* isAuthenticated= */ authFailure == null);
                 }
             } else if (authFailure != null) {
                 sendError(exchange, authFailure);
             } else {
                 readBodyAndRunHandler(exchange);
+            }
+        } catch (RuntimeException error) {
+            sendError(exchange, error);
+        }
+    }
+
+    private void routeOnFollower(HttpServerExchange exchange, boolean isAuthenticated) {
+        if (routing.servesLocally(exchange)) {
+            executeAfterReadFence(exchange);
+        } else if (isAuthenticated) {
+            forwarder.forward(exchange, routing.shardOf(exchange), this::readBodyAndRunHandler);
+        } else {
+            forwardToAuthenticate(exchange);
+        }
+    }
+
+    /** The executor takes the request if this node was elected while the body arrived, or if the request must wait. */
+    private void routeBufferedRequest(HttpServerExchange exchange) {
+        try {
+            if (requiresLeader(exchange) && !commands.mustWait(exchange, exchange.route().spec())) {
+                routeOnFollower(exchange, /* isAuthenticated= */ true);
+            } else {
+                runHandler(exchange);
             }
         } catch (RuntimeException error) {
             sendError(exchange, error);
@@ -241,7 +260,7 @@ final class HttpRequestDispatcher {
                 exchange.body.setStream(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 runHandler(exchange);
             } else {
-                readBody(exchange, exchange.route());
+                readBody(exchange, () -> runHandler(exchange));
             }
         } catch (RuntimeException error) {
             sendError(exchange, error);
@@ -414,7 +433,8 @@ final class HttpRequestDispatcher {
         exchange.addResponseHeader(HeaderNames.ALLOW, allow);
     }
 
-    private void readBody(HttpServerExchange exchange, HttpRoute route) {
+    private void readBody(HttpServerExchange exchange, Runnable next) {
+        HttpRoute route = exchange.route();
         String type = exchange.header(HeaderNames.CONTENT_TYPE);
         if (type != null && !route.body().isOpaque()) {
             boolean json = ContentTypes.isJson(type);
@@ -434,7 +454,7 @@ final class HttpRequestDispatcher {
                         ? new JsonHeapEstimate(
                                 route.template().endsWith("/command") ? ENVELOPE_ARGUMENT_DEPTH : BODY_ARGUMENT_DEPTH)
                         : null,
-                body -> onBodyRead(exchange, body),
+                body -> onBodyRead(exchange, body, next),
                 reason -> {
                     out.clear();
                     exchange.fail(reason.code(), String.valueOf(reason.getMessage()));
@@ -462,18 +482,18 @@ final class HttpRequestDispatcher {
                         && !exchange.query().flag("raw"));
     }
 
-    private void onBodyRead(HttpServerExchange exchange, byte[] body) {
+    private void onBodyRead(HttpServerExchange exchange, byte[] body, Runnable next) {
         exchange.connection.enterPhase(HttpConnectionState.Phase.BUSY, System.nanoTime());
         exchange.body.setContent(body);
         if (body.length <= PARSED_INLINE_BYTES_MAX || !isReadAsJson(exchange)) {
-            runHandler(exchange);
+            next.run();
             return;
         }
         vertx.executeBlocking(() -> BoundedJsonParser.read(body), false)
                 .onComplete(
                         parsed -> {
                             exchange.body.setJson(parsed);
-                            runHandler(exchange);
+                            next.run();
                         },
                         error -> {
                             out.clear();

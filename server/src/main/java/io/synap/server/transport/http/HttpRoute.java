@@ -204,7 +204,8 @@ public final class HttpRoute {
         RouteHandler statusHandler = status() == 200 ? handler : withStatus(handler, status());
         CommandMetricsRecorder.Counter counter = commands.registry().counter(command());
         RouteHandler checked = exchange -> {
-            if ((gate == null || gate.test(exchange)) && commands.routeAndAdmit(exchange, spec, counter, null)) {
+            if (gate == null || gate.test(exchange)) {
+                commands.admit(exchange, spec, counter, exchange.route(spec), null);
                 refuseUnknownFields(exchange);
                 statusHandler.handle(exchange);
             }

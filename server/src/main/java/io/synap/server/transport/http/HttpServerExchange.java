@@ -536,8 +536,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected RequestRoute route(CommandSpec command) {
-        // Decide whether a follower executes the command itself or forwards it to the leader.
+    public RequestRoute route(CommandSpec command) {
         return dispatcher.routing.route(this, command);
     }
 

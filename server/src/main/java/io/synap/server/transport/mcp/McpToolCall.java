@@ -86,7 +86,7 @@ final class McpToolCall extends ResultTransformingCall {
         }
         tool.payloadMapper().accept(commandPayload, input);
         payload = JsonObjectReader.of(commandPayload);
-        commands.execute(exchange, tool.command().name(), null, this);
+        commands.execute(exchange, tool.command().name(), exchange.route(tool.command()), null, this);
     }
 
     private ObjectNode validate(JsonNode rawArguments) {

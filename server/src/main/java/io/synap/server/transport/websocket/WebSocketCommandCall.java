@@ -9,6 +9,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.control.account.ConnectionCommandDescriptors;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
@@ -312,7 +313,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         // Blocks local access to the shards of earlier forwarded requests, so that this command cannot overtake them.
         access.setShardsTreatedAsMigrating(connection.pipeline().pendingShardMaskBefore(requestNumber));
         try {
-            execute();
+            forwardOrExecute();
         } finally {
             access.setShardsTreatedAsMigrating(0);
         }
@@ -372,7 +373,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
     }
 
-    private void execute() {
+    private void forwardOrExecute() {
         String command = request.command();
         if (command.isEmpty()) {
             throw JsonObjectReader.invalid("field 'command' is missing or not a string");
@@ -405,11 +406,24 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (connection.endpoint().isClusterMember()) {
             joinTransactionOrThrowIfAborted(command);
         }
+        CommandSpec spec = pathCommand == null
+                ? executor.registry().require(command).spec()
+                : CommandCatalogue.get(pathCommand.name());
+        setCommand(spec, executor.registry().counter(spec.name()));
+        RequestRoute route = connection.endpoint().isClusterMember() ? route(spec) : RequestRoute.UNROUTED;
+        // Backpressure also applies to a forwarded command, because this node buffers its reply.
+        if (route == RequestRoute.FORWARDED
+                && !executor.mustWait(this, spec)
+                && tryForward(ShardGroupTopology.LEADER)) {
+            return;
+        }
         connection.codec().begin(out(), request);
-        boolean hasRun = pathCommand == null
-                ? executor.execute(this, command, sequencer, this)
-                : executor.execute(this, pathCommand, sequencer, this);
-        if (hasRun && !isDeferred() && largeBody() == null) {
+        if (pathCommand == null) {
+            executor.execute(this, command, route, sequencer, this);
+        } else {
+            executor.execute(this, pathCommand, route, sequencer, this);
+        }
+        if (!isDeferred() && largeBody() == null) {
             endResult();
         }
     }

@@ -109,7 +109,9 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         setCommand(command, counter);
         if (needsPermissionCheck) {
             callConnectHook();
-            executor().routeAndAdmit(this, command, counter, null);
+            // The handshake has already waited for a read fence.
+            RequestRoute route = connection.endpoint().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
+            executor().admit(this, command, counter, route, null);
         }
         query.check(querySchema);
         RetainedHeapLimit.check();
@@ -138,12 +140,6 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         }
         // Delay the confirmation until the subscription is ready.
         whenReady(subscription, () -> {});
-    }
-
-    /** No read fence is needed here, because the handshake has already waited for one. */
-    @Override
-    protected RequestRoute route(CommandSpec command) {
-        return connection.endpoint().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
     }
 
     /** Saves the URL and the Loki tail headers, with which the subscription can be opened on another leader. */

@@ -5,6 +5,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.control.admin.ServerCommandDescriptors;
+import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
@@ -59,7 +60,9 @@ public final class CommandEnvelopeRoutes {
         CommandEnvelope.begin(exchange.out(), requestId);
         boolean isChosen = clientRequestId != null && !isGenerated;
         EnvelopeCall call = new EnvelopeCall(exchange, requestId, isChosen, payload);
-        if (commands.execute(exchange, name, session, call) && !call.deferred) {
+        RequestRoute route = exchange.route(commands.registry().require(name).spec());
+        commands.execute(exchange, name, route, session, call);
+        if (!call.deferred) {
             call.end();
         }
     }
