@@ -175,12 +175,11 @@ public final class LeaderForwardingPolicy {
      * has no known leader.
      */
     public static int routingShard(
-            DataNode node, CommandSpec command, JsonObjectReader payload, ClientIdentity client) {
+            DataNode node, CommandSpec command, JsonObjectReader payload, CommandShards shards, ClientIdentity client) {
         if (isRelay(node) || needsOwnLeader(command)) {
             return ShardGroupTopology.LEADER;
         }
         ShardGroupTopology topology = node.groups();
-        CommandShards shards = CommandShards.of(command, payload);
         if (shards.mask() == 0 || !topology.isInOneGroup(shards.mask())) {
             return ShardGroupTopology.LEADER;
         }

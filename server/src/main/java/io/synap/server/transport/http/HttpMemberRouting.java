@@ -39,7 +39,12 @@ import org.jspecify.annotations.Nullable;
  * /api/v1/command}, which holds a command's name and payload.
  */
 final class HttpMemberRouting {
-    private record ParsedCommand(CommandSpec command, JsonObjectReader names) {}
+    /** The command of a request, with its names and their shards. Routing, relaying and the fence share it. */
+    record ParsedCommand(CommandSpec command, JsonObjectReader names, CommandShards shards) {
+        ParsedCommand(CommandSpec command, JsonObjectReader names) {
+            this(command, names, CommandShards.of(command, names));
+        }
+    }
 
     private final DataNode node;
     private final NativeByteString pathVariable = new NativeByteString();
@@ -83,7 +88,8 @@ final class HttpMemberRouting {
         ParsedCommand parsed = parse(exchange);
         return parsed == null
                 ? ShardGroupTopology.LEADER
-                : LeaderForwardingPolicy.routingShard(node, parsed.command, parsed.names, exchange.identity());
+                : LeaderForwardingPolicy.routingShard(
+                        node, parsed.command, parsed.names, parsed.shards, exchange.identity());
     }
 
     /** Whether the receiver returns a request that it cannot execute. Otherwise it forwards the request itself. */
@@ -112,41 +118,46 @@ final class HttpMemberRouting {
         ParsedCommand parsed = parse(exchange);
         return parsed == null
                 ? 0
-                : CommandShards.of(parsed.command, parsed.names)
-                        .writtenThroughLeader(parsed.command, !isReturnable(exchange), node.groups());
+                : parsed.shards.writtenThroughLeader(parsed.command, !isReturnable(exchange), node.groups());
     }
 
-    /** Returns null for a malformed request or an unknown command, which the leader refuses. */
+    /** Parses a request on the first call. Returns null if it is malformed or unknown, so that the leader refuses it. */
     private @Nullable ParsedCommand parse(HttpServerExchange exchange) {
         try {
-            if (!isEnvelope(exchange)) {
-                CommandSpec command = exchange.route().select(exchange).spec();
-                return new ParsedCommand(command, namesOf(exchange, command));
+            if (exchange.parsedCommand == null) {
+                exchange.parsedCommand = isEnvelope(exchange) ? parseEnvelope(exchange) : parseRest(exchange);
             }
-            JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
-            CommandRegistry.Entry command = commandOf(exchange, envelope);
-            return command == null ? null : new ParsedCommand(command.spec(), CommandEnvelope.payload(envelope));
+            return exchange.parsedCommand;
         } catch (SynapException _) {
             return null;
         }
     }
 
-    /** Returns the path variables of a REST request as a payload. The body is parsed only if it has further names. */
-    private JsonObjectReader namesOf(HttpServerExchange exchange, CommandSpec command) {
-        ObjectNode payload = JsonNodeFactory.instance.objectNode();
+    private static @Nullable ParsedCommand parseEnvelope(HttpServerExchange exchange) {
+        JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
+        CommandSpec command = commandOf(exchange, envelope);
+        return command == null ? null : new ParsedCommand(command, CommandEnvelope.payload(envelope));
+    }
+
+    /** The names of a REST request are its path variables. The body is parsed only if it has further names. */
+    private ParsedCommand parseRest(HttpServerExchange exchange) {
+        CommandSpec command = exchange.route().select(exchange).spec();
+        ObjectNode names = JsonNodeFactory.instance.objectNode();
         List<String> variables = exchange.pathVariableNames();
         for (int index = 0; index < variables.size(); index++) {
             exchange.decodePathVariable(index, pathVariable);
-            payload.put(variables.get(index), pathVariable.toArray());
+            names.put(variables.get(index), pathVariable.toArray());
         }
-        boolean hasNamesInBody = exchange.route().body() == CommandRoute.Body.JSON
+        ParsedCommand fromPath = new ParsedCommand(command, JsonObjectReader.of(names));
+        boolean hasNamesInBody = !fromPath.shards.isExact()
+                && exchange.route().body() == CommandRoute.Body.JSON
                 && exchange.body().length > 0
-                && CommandShards.dependsOnPayload(command)
-                && !CommandShards.of(command, JsonObjectReader.of(payload)).isExact();
-        if (hasNamesInBody) {
-            exchange.json().forEachEntry(payload::putIfAbsent);
+                && CommandShards.dependsOnPayload(command);
+        if (!hasNamesInBody) {
+            return fromPath;
         }
-        return JsonObjectReader.of(payload);
+        exchange.json().forEachEntry(names::putIfAbsent);
+        return new ParsedCommand(command, JsonObjectReader.of(names));
     }
 
     /**
@@ -189,8 +200,7 @@ final class HttpMemberRouting {
             JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
             // The leader deduplicates a request that has an idempotency session, so resending it is safe.
             exchange.isRetry = CommandEnvelope.session(envelope) != null;
-            CommandRegistry.Entry command = commandOf(exchange, envelope);
-            return mayRetry(command == null ? null : command.spec(), exchange.isRetry);
+            return mayRetry(commandOf(exchange, envelope), exchange.isRetry);
         } catch (SynapException e) {
             // Safe to retry: no leader executes a malformed request, and the next leader reports the error.
             return true;
@@ -213,14 +223,8 @@ final class HttpMemberRouting {
         if (!isParsed && !new String(body, StandardCharsets.ISO_8859_1).contains(CommonCommandFields.WAIT_MS.name())) {
             return false;
         }
-        try {
-            CommandRegistry.Entry command = commandOf(exchange, JsonObjectReader.of(exchange.json()));
-            return command != null
-                    && (command.spec().mayBlock() || command.spec().has(CommandTrait.WAITS_ON_REQUEST));
-        } catch (SynapException e) {
-            // A malformed request does not wait. The leader reports the parse error.
-            return false;
-        }
+        ParsedCommand parsed = parse(exchange);
+        return parsed != null && (parsed.command.mayBlock() || parsed.command.has(CommandTrait.WAITS_ON_REQUEST));
     }
 
     /**
@@ -238,8 +242,9 @@ final class HttpMemberRouting {
         exchange.connection.markLongPoll();
     }
 
-    private static CommandRegistry.@Nullable Entry commandOf(HttpServerExchange exchange, JsonObjectReader envelope) {
-        return exchange.dispatcher.commands().registry().find(envelope.text("command"));
+    private static @Nullable CommandSpec commandOf(HttpServerExchange exchange, JsonObjectReader envelope) {
+        CommandRegistry.Entry entry = exchange.dispatcher.commands().registry().find(envelope.text("command"));
+        return entry == null ? null : entry.spec();
     }
 
     static boolean mayRetry(@Nullable CommandSpec command, boolean isNumbered) {

@@ -502,6 +502,8 @@ final class HttpRequestDispatcher {
     }
 
     private void runHandler(HttpServerExchange exchange) {
+        // It may lack the names in a body that was read since, and it must not outlive the body's memory reservation.
+        exchange.parsedCommand = null;
         commands.replyScheduler().run(exchange);
     }
 

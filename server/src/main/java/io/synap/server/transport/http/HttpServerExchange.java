@@ -68,6 +68,9 @@ public final class HttpServerExchange extends PendingReply {
     @Nullable
     QueryString query;
 
+    /** Null until a member has parsed the request in order to route it, and again once its handler runs. */
+    HttpMemberRouting.@Nullable ParsedCommand parsedCommand;
+
     boolean isWebSocketUpgrade;
     /** Whether {@code 100 Continue} was sent. */
     boolean continueSent;

@@ -98,6 +98,10 @@ final class WebSocketCommandCall extends WebSocketCall {
     private boolean forPathSubscription;
 
     private JsonObjectReader payload = JsonObjectReader.of(null);
+
+    /** The result of {@link #shards()}; null until it is needed. */
+    private @Nullable CommandShards shards;
+
     /**
      * Whether this is a short command of the hivellm/synap-compatible API: it has no reply, and an error is sent as an
      * event.
@@ -179,7 +183,10 @@ final class WebSocketCommandCall extends WebSocketCall {
     /** Returns the shards that follow from the request's arguments. */
     CommandShards shards() {
         CommandSpec command = command();
-        return command == null ? CommandShards.UNKNOWN : CommandShards.of(command, payload);
+        if (shards == null && command != null) {
+            shards = CommandShards.of(command, payload);
+        }
+        return Objects.requireNonNullElse(shards, CommandShards.UNKNOWN);
     }
 
     boolean hasSequenceNumber() {
@@ -349,8 +356,8 @@ final class WebSocketCommandCall extends WebSocketCall {
             connection.pipeline().getOrCreateFailover().forwardPathSubscription();
         }
         // The mask has this shard and the other shards that the command could not access here.
-        long shards = toLeader ? 0 : 1L << shard | executor().access().refusedShards();
-        connection.pipeline().getOrCreateForwarder().enqueue(this, shard, shards);
+        long refused = toLeader ? 0 : 1L << shard | executor().access().refusedShards();
+        connection.pipeline().getOrCreateForwarder().enqueue(this, shard, refused);
         return true;
     }
 

@@ -53,8 +53,8 @@ final class WebSocketRequestRouting {
                 && !command.has(CommandTrait.ON_MEMBER)
                 && pipeline.hasForwardedBefore(call.requestNumber(), earlier -> earlier.mustPrecede(command));
         if (!call.isForPathSubscription()) {
-            call.routingShard =
-                    LeaderForwardingPolicy.routingShard(endpoint.node(), command, call.payload(), call.identity());
+            call.routingShard = LeaderForwardingPolicy.routingShard(
+                    endpoint.node(), command, call.payload(), call.shards(), call.identity());
         }
         // A read of another group's shard needs no fence from this group's leader.
         boolean isRemoteRead = route == RequestRoute.FENCED

@@ -191,8 +191,9 @@ final class RoutingTableTest {
     }
 
     private static String destination(DataNode node, CommandSpec command, List<String> names) {
+        JsonObjectReader payload = JsonObjectReader.of(payload(command, names));
         int shard = LeaderForwardingPolicy.routingShard(
-                node, command, JsonObjectReader.of(payload(command, names)), ClientIdentity.OPEN);
+                node, command, payload, CommandShards.of(command, payload), ClientIdentity.OPEN);
         return LeaderForwardingPolicy.destination(node, shard) == ShardGroupTopology.OWN ? "own" : "owner";
     }
 
