@@ -25,6 +25,7 @@ import io.synap.protocol.wire.TransactionSteps;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonArgumentParser;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -36,8 +37,8 @@ import java.util.regex.Pattern;
  * The shards of a request, derived from its descriptor and its arguments without running its handler. Immutable.
  *
  * <p>A request is routed by its {@link #mask}, and ordered against other requests by its {@link #possibleShards}. They
- * differ if the shards depend on stored state, as those of a topic, a scan or a script do, or if a name is missing or
- * malformed. No method throws: the handler reports an invalid request.
+ * differ if the shards depend on stored state, as those of a topic, a scan or a script do, or if a name is malformed, or
+ * required and missing. No method throws: the handler reports an invalid request.
  *
  * <p>An exact mask omits two kinds of shards, which are always in the shard group of the mask: those in which a write
  * evicts keys, and those of the exclusive groups that a request reaches through their room.
@@ -93,6 +94,11 @@ public record CommandShards(long mask, boolean isExact) {
         return 1L << HashSlots.shardOf(name);
     }
 
+    /** Like {@link #maskOf(byte[])}, without allocation. */
+    public static long maskOf(NativeByteString name) {
+        return 1L << HashSlots.shardOf(name.address(), name.length());
+    }
+
     /**
      * Returns those of these shards that a follower's own leader may write without returning the request. That leader
      * forwards a relayed request, and it sends RPCs for a command that spans groups.
@@ -127,13 +133,9 @@ public record CommandShards(long mask, boolean isExact) {
         if (command.name().startsWith("transaction.")) {
             return UNKNOWN;
         }
-        // This command takes a list of keys in place of the key that it declares.
-        if (command.name().equals("kv.touch") && payload.has("keys")) {
-            return ofAll(namesIn(field(payload, "keys")));
-        }
         CommandShards shards = ofUnnamed(command);
         for (ResourceArgument argument : nameArguments(command)) {
-            if (isSharded(argument)) {
+            if (isSharded(argument) && (argument.field().required() || payload.has(argument.field()))) {
                 JsonNode names = field(payload, argument.argument());
                 shards = shards.and(holdsOneName(argument) ? ofName(names) : ofAll(namesIn(names)));
             }

@@ -3,13 +3,13 @@ package io.synap.server.core.dispatch;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.hook.HookType;
@@ -220,7 +220,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     /** Throws unless this shard group serves the room, so that only one group calls the backend. */
     private void requireRoomServedLocally(NativeByteString room) {
         // The argument is a bit mask of shards.
-        executor.access().requireShardsServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        executor.access().requireShardsServed(CommandShards.maskOf(room));
     }
 
     private ObjectNode buildHookRequest(

@@ -1,8 +1,8 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.value.JsonObjectReader;
@@ -128,7 +128,7 @@ final class ChangeFeedArguments {
             int open = literalPrefix.indexOf('{');
             boolean isSingleShard =
                     literalPrefix.equals(key) || (open >= 0 && literalPrefix.indexOf('}', open) > open + 1);
-            shards |= isSingleShard ? 1L << HashSlots.shardOf(literalPrefix.getBytes(StandardCharsets.UTF_8)) : -1L;
+            shards |= isSingleShard ? CommandShards.maskOf(literalPrefix.getBytes(StandardCharsets.UTF_8)) : -1L;
         }
         return shards;
     }

@@ -127,9 +127,8 @@ public final class KeyDescriptors {
             .read("kv.exists", "Counts the keys that exist.")
             .returns(KEY, KvFields.EXISTS)
             .redis("EXISTS", -2, KeySpec.ALL, FAST);
-    static final CommandSpec TOUCH = SINGLE_KEY
-            .read("kv.touch", "Counts the keys that exist, and marks them as used.")
-            .takes(optional(KEY, KvFields.KEYS))
+    static final CommandSpec TOUCH = ALL.read("kv.touch", "Counts the keys that exist, and marks them as used.")
+            .onResource(ResourceKind.KEY, KEY.optional(), KvFields.KEYS.optional())
             .returns(CommonCommandFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
             .with(CommandTrait.ON_LEADER)

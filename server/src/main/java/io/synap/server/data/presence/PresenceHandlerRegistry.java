@@ -1,9 +1,9 @@
 package io.synap.server.data.presence;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.oplog.BinaryNameEscaper;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -43,7 +43,7 @@ public final class PresenceHandlerRegistry {
     private void list(CommandCall call) {
         call.name(0, room, PresenceDescriptors.ROOM.name());
         PresenceJoinRequest.ensurePresenceEnabled(call.authorizer().authorizeRead(call, room));
-        accessor.requireShardsServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        accessor.requireShardsServed(CommandShards.maskOf(room));
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);

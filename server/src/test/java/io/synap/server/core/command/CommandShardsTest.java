@@ -40,7 +40,9 @@ final class CommandShardsTest {
         kv.mget         | {'keys':['a','b']}
         kv.mset         | {'pairs':{'a':'x','b':'y'}}
         kv.mset         | {'pairs':[{'key':'a','value':'x'},['b','y']]}
-        kv.touch        | {'key':'c','keys':['a','b']}
+        kv.touch        | {'keys':['a','b']}
+        kv.touch        | {'key':'a','keys':['b']}
+        transaction.run | {'commands':[{'command':'kv.touch','payload':{'key':'a'}}],'watch':{'b':1}}
         key.rename      | {'source':'a','destination':'b'}
         set.interstore  | {'destination':'a','keys':['b']}
         transaction.run | {'commands':[{'command':'kv.incr','payload':{'key':'a'}}],'watch':{'b':1}}

@@ -2,7 +2,6 @@ package io.synap.server.data.collection.json;
 
 import io.synap.client.wire.Arguments;
 import io.synap.engine.family.DataTypeStore.Kind;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommonCommandFields;
@@ -12,6 +11,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -367,7 +367,7 @@ public final class RespBridgeHandlers {
     private long shardMaskOf(List<byte[]> names) {
         long shards = 0;
         for (byte[] name : names) {
-            shards |= 1L << HashSlots.shardOf(scratch.set(name).address(), name.length);
+            shards |= CommandShards.maskOf(scratch.set(name));
         }
         return shards;
     }
