@@ -217,11 +217,6 @@ public final class ShardTransaction {
         locks.allowedShards = shards;
     }
 
-    /** Whether {@link #restrictTo} allows a shard. */
-    public boolean isShardAllowed(int shard) {
-        return (locks.allowedShards & 1L << shard) != 0;
-    }
-
     /** The number of operations that the transaction has applied. */
     public int operationCount() {
         return record.count();

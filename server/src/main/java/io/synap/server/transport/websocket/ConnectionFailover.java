@@ -135,16 +135,10 @@ final class ConnectionFailover {
                         || (sink.cursor() != null && !call.payload().has("presence")))
                 && call.encodeAsSingleMessage().length <= RETAINED_REQUEST_BYTES_MAX;
         if (needsLeader) {
-            connection
-                    .pipeline()
-                    .getOrCreateFailover()
-                    .registerLeaderSubscription(name, resumable ? Optional.of(call) : Optional.empty());
+            ConnectionFailover failover = connection.pipeline().getOrCreateFailover();
+            failover.leaderSubscriptions.put(name, resumable ? Optional.of(call) : Optional.empty());
         }
         return resumable;
-    }
-
-    private void registerLeaderSubscription(String name, Optional<WebSocketCommandCall> request) {
-        leaderSubscriptions.put(name, request);
     }
 
     void onSubscriptionReleased(String name) {

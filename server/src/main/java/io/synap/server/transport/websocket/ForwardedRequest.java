@@ -29,8 +29,8 @@ final class ForwardedRequest {
     /** The shard that determines the destination, or {@link ShardGroupTopology#LEADER}. */
     int shard;
 
-    /** The shards that the request is known to use; bit i is shard i. It is 0 for a request about a subscription. */
-    long shards;
+    /** The shards that the request is known to use; none for a request about a subscription. */
+    CommandShards shards = CommandShards.NONE;
 
     /** Whether a handler has found the {@link #shard}, on this node or on one that has returned the request. */
     boolean isShardConfirmed;
@@ -54,9 +54,6 @@ final class ForwardedRequest {
      */
     long deadlineNanos;
 
-    /** Whether the request uses no other shards than {@link #shards}. */
-    private boolean isExact = true;
-
     ForwardedRequest(WebSocketCommandCall call, @Nullable String targetSubscription) {
         this.call = call;
         this.shard = call.routingShard;
@@ -64,16 +61,10 @@ final class ForwardedRequest {
         this.deadlineNanos = sentNanos + call.routingNanosLeft;
     }
 
-    void setShards(CommandShards named) {
-        shards = named.mask();
-        isExact = named.isExact();
-    }
-
     /** Routes the request by the shard for which a handler has refused it. Only that shard's group executes it now. */
     void confirmShard(int refusedShard, long usedShards) {
         shard = refusedShard;
-        shards |= usedShards;
-        isExact = true;
+        shards = new CommandShards(shards.mask() | usedShards, /* isExact= */ true);
         isShardConfirmed = true;
     }
 
@@ -99,14 +90,9 @@ final class ForwardedRequest {
                 && call.cancelTargetNumber == 0;
     }
 
-    /** Returns the shards for which the request must follow the earlier ones. */
-    long possibleShards() {
-        return isExact ? shards : -1L;
-    }
-
     /** Returns the shards for which later requests must follow this one. A long poll holds up only those that it names. */
     long blockedShards() {
-        return isSequential() ? possibleShards() : shards;
+        return isSequential() ? shards.possibleShards() : shards.mask();
     }
 
     /**
@@ -114,10 +100,11 @@ final class ForwardedRequest {
      * group can always have one. One that this group's leader will return does not either, because it then follows them.
      */
     boolean awaitsLongPolls(ShardGroupTopology topology) {
-        return isExact
-                && shards != 0
-                && topology.isInOneGroup(shards)
-                && (!isForLeader() || topology.owner(Long.numberOfTrailingZeros(shards)) == topology.ownGroup());
+        long mask = shards.mask();
+        return shards.isExact()
+                && mask != 0
+                && topology.isInOneGroup(mask)
+                && (!isForLeader() || topology.owner(Long.numberOfTrailingZeros(mask)) == topology.ownGroup());
     }
 
     /**

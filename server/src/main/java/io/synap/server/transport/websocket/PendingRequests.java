@@ -86,7 +86,7 @@ final class PendingRequests {
     long shardsBefore(long number) {
         long shards = 0;
         for (ForwardedRequest pending : requests.headMap(number).values()) {
-            shards |= pending.shards;
+            shards |= pending.shards.mask();
         }
         return shards;
     }
@@ -169,7 +169,7 @@ final class PendingRequests {
         if (shard != ShardGroupTopology.LEADER) {
             request.confirmShard(shard, 1L << shard);
         }
-        link.closedShardMask |= request.shards;
+        link.closedShardMask |= request.shards.mask();
         if (link.group != ShardGroupTopology.OWN) {
             connection.endpoint().node().groups().reportPossiblyStale(link.group);
         }

@@ -113,7 +113,7 @@ final class ShardGroupForwarder {
         if (request.targetSubscription == null && shard != ShardGroupTopology.LEADER) {
             request.confirmShard(shard, shards);
         } else if (request.isForLeader() && !call.awaitsEarlierRequests()) {
-            request.setShards(isRelay() ? CommandShards.UNKNOWN : call.shards());
+            request.shards = isRelay() ? CommandShards.UNKNOWN : call.shards();
         }
         requests.add(request);
         if (call.mayWait()) {
@@ -278,7 +278,8 @@ final class ShardGroupForwarder {
         boolean staysInGroup =
                 isFollower ? isRelay() || connection.pipeline().linkServer() != null : !request.isShardConfirmed;
         int group = staysInGroup ? OWN_GROUP : LeaderForwardingPolicy.destination(node, request.shard);
-        long busyShards = request.shards & ~topology.servedShards() & inFlightElsewhere(null, /* withPolls= */ true);
+        long busyShards =
+                request.shards.mask() & ~topology.servedShards() & inFlightElsewhere(null, /* withPolls= */ true);
         if (!isFollower && !staysInGroup && group == OWN_GROUP && busyShards != 0) {
             // The request spans groups. Here it would wait for the long polls on its other shards.
             request.shard = Long.numberOfTrailingZeros(busyShards);
@@ -302,9 +303,10 @@ final class ShardGroupForwarder {
     }
 
     private void routeLocally(ForwardedRequest request, Predecessors predecessors, long now) {
+        long earlierShards = predecessors.queuedShards | inFlightElsewhere(null, /* withPolls= */ true);
         // Without a confirmed shard, the handler itself refuses the shards of earlier requests.
         boolean mayStart = request.isShardConfirmed
-                ? (request.shards & (predecessors.queuedShards | inFlightElsewhere(null, /* withPolls= */ true))) == 0
+                ? (request.shards.mask() & earlierShards) == 0
                         && (connection.endpoint().isFollower() || topology.servingGroup(request.shard) != 0)
                         && !request.isDelayed(now)
                 : !predecessors.anyForLeader;
@@ -344,7 +346,7 @@ final class ShardGroupForwarder {
     private boolean mustAwaitEarlierRequests(
             ForwardedRequest request, ForwardingLinkClient link, Predecessors predecessors) {
         long earlierShards = predecessors.queuedShards | inFlightElsewhere(link, request.awaitsLongPolls(topology));
-        return (request.possibleShards() & earlierShards) != 0
+        return (request.shards.possibleShards() & earlierShards) != 0
                 || (request.isForLeader() && predecessors.anyQueuedForLeader)
                 || mustAwaitReturns(request, link);
     }
@@ -366,7 +368,7 @@ final class ShardGroupForwarder {
      * stayed, the other node never returns it.
      */
     private boolean mustAwaitReturns(ForwardedRequest request, ForwardingLinkClient link) {
-        long reopened = link.closedShardMask & request.possibleShards();
+        long reopened = link.closedShardMask & request.shards.possibleShards();
         return reopened != 0
                 && requests.hasBefore(
                         Long.MAX_VALUE,
@@ -377,14 +379,14 @@ final class ShardGroupForwarder {
     }
 
     private void send(ForwardedRequest request, ForwardingLinkClient link, long now) {
-        long reopened = link.closedShardMask & request.possibleShards();
+        long reopened = link.closedShardMask & request.shards.possibleShards();
         link.closedShardMask &= ~reopened;
         link.hasCarriedRequest = true;
         request.link = link;
         request.sentNanos = now;
         connection.endpoint().recordLinkEvent(MemberLinks.Event.FORWARDED);
         link.send(
-                request.call.newForwardingHeader(request.shards, reopened, link.group == OWN_GROUP),
+                request.call.newForwardingHeader(request.shards.mask(), reopened, link.group == OWN_GROUP),
                 request.call.encodeAsSingleMessage());
     }
 
