@@ -179,17 +179,20 @@ final class HttpRequestDispatcher {
     private void routeOnFollower(HttpServerExchange exchange, boolean isAuthenticated) {
         if (routing.servesLocally(exchange)) {
             executeAfterReadFence(exchange);
-        } else if (isAuthenticated) {
-            forwarder.forward(exchange, routing.shardOf(exchange), this::readBodyAndRunHandler);
-        } else {
+        } else if (!isAuthenticated) {
             forwardToAuthenticate(exchange);
+        } else if (exchange.body.isBuffered()
+                && commands.mustWait(exchange, exchange.route().spec())) {
+            runHandler(exchange);
+        } else {
+            forwarder.forward(exchange, routing.shardOf(exchange), this::readBodyAndRunHandler);
         }
     }
 
-    /** The executor takes the request if this node was elected while the body arrived, or if the request must wait. */
+    /** Routes a request whose body has arrived. This node may have been elected in the meantime. */
     private void routeBufferedRequest(HttpServerExchange exchange) {
         try {
-            if (requiresLeader(exchange) && !commands.mustWait(exchange, exchange.route().spec())) {
+            if (requiresLeader(exchange)) {
                 routeOnFollower(exchange, /* isAuthenticated= */ true);
             } else {
                 runHandler(exchange);
