@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
 import io.synap.server.testkit.TestServer;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -90,6 +92,20 @@ class HttpHopsTest {
         """)
     void requestThatNamesItsKeysTakesOneHop(String method, String path, String json, int status) throws Exception {
         assertHops(() -> send(method, path, json), "follower " + status, "owner " + status);
+    }
+
+    @Test
+    void readWithForeignKeysInItsBodyNeedsNoReadFence() throws Exception {
+        LongAdder fences = cluster.tracker(follower).links().counter(MemberLinks.Event.FENCE);
+        long before = fences.sum();
+
+        assertThat(send("POST", "/kv/mget", "{'keys':['{far}a','{far}b']}").statusCode())
+                .isEqualTo(200);
+        assertThat(fences.sum()).isEqualTo(before);
+
+        assertThat(send("POST", "/kv/mget", "{'keys':['{near}a','{near}b']}").statusCode())
+                .isEqualTo(200);
+        assertThat(fences.sum()).isGreaterThan(before);
     }
 
     @Test
