@@ -68,6 +68,9 @@ public final class HttpServerExchange extends PendingReply {
     @Nullable
     QueryString query;
 
+    /** Null until a member has parsed the request in order to route it, and again once its handler runs. */
+    HttpMemberRouting.@Nullable ParsedCommand parsedCommand;
+
     boolean isWebSocketUpgrade;
     /** Whether {@code 100 Continue} was sent. */
     boolean continueSent;
@@ -536,8 +539,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected RequestRoute route(CommandSpec command) {
-        // Decide whether a follower executes the command itself or forwards it to the leader.
+    public RequestRoute route(CommandSpec command) {
         return dispatcher.routing.route(this, command);
     }
 

@@ -9,6 +9,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.IdempotencySessionId;
 import io.synap.server.control.account.ConnectionCommandDescriptors;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandShards;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.dispatch.CommandEnvelope;
@@ -97,6 +98,10 @@ final class WebSocketCommandCall extends WebSocketCall {
     private boolean forPathSubscription;
 
     private JsonObjectReader payload = JsonObjectReader.of(null);
+
+    /** The result of {@link #shards()}; null until it is needed. */
+    private @Nullable CommandShards shards;
+
     /**
      * Whether this is a short command of the hivellm/synap-compatible API: it has no reply, and an error is sent as an
      * event.
@@ -178,7 +183,10 @@ final class WebSocketCommandCall extends WebSocketCall {
     /** Returns the shards that follow from the request's arguments. */
     CommandShards shards() {
         CommandSpec command = command();
-        return command == null ? CommandShards.UNKNOWN : CommandShards.of(command, payload);
+        if (shards == null && command != null) {
+            shards = CommandShards.of(command, payload);
+        }
+        return Objects.requireNonNullElse(shards, CommandShards.UNKNOWN);
     }
 
     boolean hasSequenceNumber() {
@@ -312,7 +320,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         // Blocks local access to the shards of earlier forwarded requests, so that this command cannot overtake them.
         access.setShardsTreatedAsMigrating(connection.pipeline().pendingShardMaskBefore(requestNumber));
         try {
-            execute();
+            forwardOrExecute();
         } finally {
             access.setShardsTreatedAsMigrating(0);
         }
@@ -348,8 +356,8 @@ final class WebSocketCommandCall extends WebSocketCall {
             connection.pipeline().getOrCreateFailover().forwardPathSubscription();
         }
         // The mask has this shard and the other shards that the command could not access here.
-        long shards = toLeader ? 0 : 1L << shard | executor().access().refusedShards();
-        connection.pipeline().getOrCreateForwarder().enqueue(this, shard, shards);
+        long refused = toLeader ? 0 : 1L << shard | executor().access().refusedShards();
+        connection.pipeline().getOrCreateForwarder().enqueue(this, shard, refused);
         return true;
     }
 
@@ -372,7 +380,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
     }
 
-    private void execute() {
+    private void forwardOrExecute() {
         String command = request.command();
         if (command.isEmpty()) {
             throw JsonObjectReader.invalid("field 'command' is missing or not a string");
@@ -405,11 +413,24 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (connection.endpoint().isClusterMember()) {
             joinTransactionOrThrowIfAborted(command);
         }
+        CommandSpec spec = pathCommand == null
+                ? executor.registry().require(command).spec()
+                : CommandCatalogue.get(pathCommand.name());
+        setCommand(spec, executor.registry().counter(spec.name()));
+        RequestRoute route = connection.endpoint().isClusterMember() ? route(spec) : RequestRoute.UNROUTED;
+        // Backpressure also applies to a forwarded command, because this node buffers its reply.
+        if (route == RequestRoute.FORWARDED
+                && !executor.mustWait(this, spec)
+                && tryForward(ShardGroupTopology.LEADER)) {
+            return;
+        }
         connection.codec().begin(out(), request);
-        boolean hasRun = pathCommand == null
-                ? executor.execute(this, command, sequencer, this)
-                : executor.execute(this, pathCommand, sequencer, this);
-        if (hasRun && !isDeferred() && largeBody() == null) {
+        if (pathCommand == null) {
+            executor.execute(this, command, route, sequencer, this);
+        } else {
+            executor.execute(this, pathCommand, route, sequencer, this);
+        }
+        if (!isDeferred() && largeBody() == null) {
             endResult();
         }
     }
