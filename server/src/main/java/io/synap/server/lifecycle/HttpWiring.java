@@ -217,7 +217,7 @@ final class HttpWiring implements ServerAdmin {
                 new ConnectionBufferBudget(DirectMemory.of(config).httpBytes()),
                 new ConnectionBufferBudget(DirectMemory.of(config).httpDownloadBytes()),
                 httpMetrics,
-                new CommandMetricsRecorder(commandMetrics, tracing),
+                new CommandMetricsRecorder(commandMetrics, tracing, resp::logIfSlow),
                 new RequestIdGenerator(),
                 Stream.concat(endpointFactories().stream(), HookWiring.of(config, outbound, telemetry).stream())
                         .toList(),

@@ -539,9 +539,10 @@ public final class SynapServer {
         }
         EmbeddedEndpoint endpoint = embedded;
         if (endpoint == null) {
+            RespServer respServer = Objects.requireNonNull(resp);
             endpoint = new EmbeddedEndpoint(
                     Objects.requireNonNull(handlerDependencies),
-                    () -> new CommandMetricsRecorder(commandMetrics, RequestTracer.OFF),
+                    () -> new CommandMetricsRecorder(commandMetrics, RequestTracer.OFF, respServer::logIfSlow),
                     config.websocket().subscriptionsMax());
             embedded = endpoint;
         }

@@ -76,7 +76,6 @@ final class ArchitectureTest {
             "ResumableCommand",
             "SentinelSubscriptionPolicy",
             "SlicedCommandProgress",
-            "SlowCommandTimer",
             "SubcommandDispatcher",
             "SuspendedCommand");
 

@@ -73,7 +73,7 @@ public interface ServerAdmin {
      */
     CompletionStage<Void> changeSetting(String name, String value);
 
-    /** The slow commands of the Redis protocol, newest first. */
+    /** The slow commands, newest first. */
     List<Map<String, Object>> slowLog();
 
     void resetSlowLog();

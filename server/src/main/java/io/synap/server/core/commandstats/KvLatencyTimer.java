@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The durations of key-value operations on one event loop. Written by that loop only; any thread can read it.
  *
- * <p>Reading the clock twice takes a large part of the time of a GET. So the Redis protocol measures batches instead of
- * operations, and the histogram has the mean of the batch for each operation. Sum and count are exact.
+ * <p>Reading the clock twice takes a large part of the time of a GET. So the Redis protocol measures the short
+ * commands of a batch together, and the histogram has their mean for each of them.
  */
 public final class KvLatencyTimer {
     private final Map<KvOperationLabel, Histogram> histograms = new EnumMap<>(KvOperationLabel.class);

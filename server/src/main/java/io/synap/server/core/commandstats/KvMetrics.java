@@ -19,7 +19,7 @@ final class KvMetrics implements MetricSource {
         families.counter("kv_operations_total", "Key-value operations.", this::collectOperations);
         families.sparseHistogram(
                 "kv_operation_duration_seconds",
-                "Duration of key-value operations; in pipelined batches, the mean.",
+                "Duration of key-value operations; for short pipelined commands, their mean.",
                 points -> {
                     for (KvOperationLabel label : KvOperationLabel.values()) {
                         points.add(durations(label), "operation", label.label());

@@ -42,7 +42,7 @@ final class PerResourceMetrics implements MetricSource {
                 points -> forEach((index, name, operation) -> collectOutcomes(points, index, name, operation)));
         families.sparseHistogram(
                 family.prefix() + "_operation_duration_seconds",
-                "Duration of operations on " + family.plural() + "; in pipelined batches, the mean.",
+                "Duration of operations on " + family.plural() + "; for short pipelined commands, their mean.",
                 points -> forEach((index, name, operation) -> {
                     Histogram sum = durations(index);
                     if (sum != null) {

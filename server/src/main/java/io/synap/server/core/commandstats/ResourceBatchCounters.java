@@ -25,16 +25,13 @@ public final class ResourceBatchCounters {
         this.failed = new int[counters.indexCount()];
     }
 
-    /**
-     * Counts one operation.
-     *
-     * @param name the address of the name of its queue or room; 0 for none
-     * @param exists whether that queue or room is known to exist
-     */
-    public void count(int operation, ResourceStatusLabel outcome, long name, int nameLength, boolean exists) {
-        int index = name == 0
-                ? counters.counterIndex(operation)
-                : counters.counterIndex(name, nameLength, operation, exists);
+    /** The counters to which each batch is added. */
+    public PerResourceCounters counters() {
+        return counters;
+    }
+
+    /** Counts one operation by its index in the {@link #counters}. */
+    public void count(int index, ResourceStatusLabel outcome) {
         if (totals[index]++ == 0) {
             if (touchedCount == touched.length) {
                 touched = Arrays.copyOf(touched, 2 * touchedCount);
@@ -51,7 +48,7 @@ public final class ResourceBatchCounters {
     /**
      * Ends a batch.
      *
-     * @param commands all commands of the batch
+     * @param commands the number of commands that share the time
      * @param span null if the batch is not traced
      * @return how many of the commands counted here have failed
      */

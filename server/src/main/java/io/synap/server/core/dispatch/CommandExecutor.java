@@ -82,7 +82,8 @@ public final class CommandExecutor {
         access.bindToEventLoop(loop);
         commitBarrier = new CommitBarrier(node, loop);
         replicaAckBarrier = new ReplicaAckBarrier(node, loop);
-        replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, commitBarrier, replicaAckBarrier);
+        replyScheduler = new ReplyScheduler(
+                timers, loop, node, access, limits, commitBarrier, replicaAckBarrier, metrics.slowLog());
         pauseGate = new WritePauseGate(node.clients(), access, timers);
         registry = new CommandRegistry(metrics);
         tracer = metrics.tracer();

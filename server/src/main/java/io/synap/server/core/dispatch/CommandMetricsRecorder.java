@@ -35,6 +35,11 @@ public final class CommandMetricsRecorder {
         void record(Status status, long nanos, byte @Nullable [] subject, @Nullable RequestSpan span);
     }
 
+    /** Gets the execution time of each command that has run in time slices, for the slow log. Thread-safe. */
+    public interface SlicedCommandListener {
+        void onEnd(String command, String clientHost, long nanos);
+    }
+
     /** A command's outcome. */
     public enum Status {
         OK,
@@ -44,10 +49,12 @@ public final class CommandMetricsRecorder {
     }
 
     /** Counts nothing. */
-    public static final CommandMetricsRecorder NONE = new CommandMetricsRecorder(null, RequestTracer.OFF);
+    public static final CommandMetricsRecorder NONE =
+            new CommandMetricsRecorder(null, RequestTracer.OFF, (_, _, _) -> {});
 
     private final @Nullable CommandMetrics metrics;
     private final RequestTracer tracer;
+    private final SlicedCommandListener slowLog;
     /** The key-value counters of the current event loop, shared by all its commands. */
     private final ThreadLocal<KvCounters> counters;
 
@@ -55,9 +62,11 @@ public final class CommandMetricsRecorder {
     private final ThreadLocal<Map<ResourceMetricFamily, PerResourceCounters>> resourceCounters =
             ThreadLocal.withInitial(() -> new EnumMap<>(ResourceMetricFamily.class));
 
-    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, RequestTracer tracer) {
+    public CommandMetricsRecorder(
+            @Nullable CommandMetrics metrics, RequestTracer tracer, SlicedCommandListener slowLog) {
         this.metrics = metrics;
         this.tracer = tracer;
+        this.slowLog = slowLog;
         this.counters =
                 ThreadLocal.withInitial(() -> Objects.requireNonNull(metrics).newKvCounters());
         this.timers =
@@ -102,6 +111,10 @@ public final class CommandMetricsRecorder {
             loopCounters.count(index, outcome, 1);
             loopCounters.record(index, 1, nanos, span);
         };
+    }
+
+    SlicedCommandListener slowLog() {
+        return slowLog;
     }
 
     public RequestTracer tracer() {

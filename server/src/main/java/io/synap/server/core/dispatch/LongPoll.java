@@ -59,6 +59,7 @@ final class LongPoll {
         if (!awaitsTurn && poll.waiter.tryNow()) {
             return poll;
         }
+        reply.blockedTime().start();
         poll.timer = timers.schedule(poll::onTimeout, Math.max(1, waitMillis), TimeUnit.MILLISECONDS);
         if (reply.earlyEndSignals != null) {
             poll.earlyEnd = reply.earlyEndSignals.get();
@@ -82,9 +83,18 @@ final class LongPoll {
     }
 
     private boolean tryNow() {
-        if (!ended && attempt.run(false)) {
-            end();
+        if (ended) {
             return true;
+        }
+        reply.blockedTime().stop();
+        try {
+            if (attempt.run(false)) {
+                end();
+            }
+        } finally {
+            if (!ended) {
+                reply.blockedTime().start();
+            }
         }
         return ended;
     }
@@ -105,6 +115,7 @@ final class LongPoll {
     }
 
     private void stop() {
+        reply.blockedTime().stop();
         waiter.cancel();
         end();
     }

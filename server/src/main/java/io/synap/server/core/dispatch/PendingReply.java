@@ -14,6 +14,7 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.RenewalChecks;
 import io.synap.server.core.command.RequestRoute;
 import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.commandstats.Stopwatch;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestLoggingIds;
@@ -156,6 +157,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private boolean cancelled;
 
     private final long startNanos = System.nanoTime();
+
+    /** The execution time of the reply's slices; null if none has run. */
+    @Nullable
+    Stopwatch sliceTime;
+
+    /** The time that the request has waited for data; null if it is not a long poll. */
+    private @Nullable Stopwatch blockedTime;
 
     private final RequestEffects effects;
 
@@ -440,7 +448,24 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         errorCode = null;
     }
 
-    /** Records the metrics of the finished command, and ends its hook session. */
+    /** Returns the stopwatch that runs while a long poll waits for data. */
+    final Stopwatch blockedTime() {
+        if (blockedTime == null) {
+            blockedTime = new Stopwatch();
+        }
+        return blockedTime;
+    }
+
+    /** Returns the duration of the finished request without the time that it has waited for data. */
+    public final long withoutBlockedTime(long nanos) {
+        return blockedTime == null ? nanos : nanos - blockedTime.elapsedNanos();
+    }
+
+    /**
+     * Records the metrics of the finished command, and ends its hook session.
+     *
+     * @param nanos the time since {@link #startNanos}
+     */
     public final void recordCompletion(long nanos) {
         if (hookSession != null) {
             hookSession.end();
@@ -451,7 +476,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
                     missed || cancelled ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
             commandCounter.record(
                     hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : successStatus,
-                    nanos,
+                    withoutBlockedTime(nanos),
                     metricResourceName,
                     span);
         }

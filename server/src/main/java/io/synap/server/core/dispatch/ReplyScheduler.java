@@ -5,6 +5,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.extension.command.RetryAfterException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.commandstats.Stopwatch;
 import io.synap.server.core.durability.CommitBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
@@ -71,6 +72,7 @@ public final class ReplyScheduler {
     private final CommitBarrier commitBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final WalBackpressureQueue logCapacityQueue;
+    private final CommandMetricsRecorder.SlicedCommandListener slowLog;
     final RequestRouter router;
     final CommandAuditor auditor;
 
@@ -87,7 +89,8 @@ public final class ReplyScheduler {
             ShardAccessor access,
             CommandLimits limits,
             CommitBarrier commitBarrier,
-            ReplicaAckBarrier replicaAckBarrier) {
+            ReplicaAckBarrier replicaAckBarrier,
+            CommandMetricsRecorder.SlicedCommandListener slowLog) {
         this.timers = timers;
         this.loop = loop;
         this.node = node;
@@ -95,6 +98,7 @@ public final class ReplyScheduler {
         this.limits = limits;
         this.commitBarrier = commitBarrier;
         this.replicaAckBarrier = replicaAckBarrier;
+        this.slowLog = slowLog;
         this.router = new RequestRouter(node, access, this);
         this.auditor = new CommandAuditor(node, access);
         this.logCapacityQueue = new WalBackpressureQueue(access, loop, limits);
@@ -314,12 +318,16 @@ public final class ReplyScheduler {
         if (reply.isClientDisconnected()) {
             auditor.end(reply, null);
             slice.abandon();
+            logSlices(reply);
             reply.setHoldsLaterCommands(false);
             reply.abandon();
             return;
         }
         beginCommand(reply);
         access.bindSession(reply.session);
+        Stopwatch sliceTime = reply.sliceTime == null ? new Stopwatch() : reply.sliceTime;
+        reply.sliceTime = sliceTime;
+        sliceTime.start();
         try (var _ = RequestLoggingContext.of(reply)) {
             boolean done = slice.write(reply.out());
             if (reply.out().size() > limits.replyBytesMax() && !reply.writes()) {
@@ -352,10 +360,20 @@ public final class ReplyScheduler {
                 return;
             }
         } finally {
+            sliceTime.stop();
             access.bindSession(null);
             access.bindEffects(null);
         }
         sendWhenDurable(reply);
+    }
+
+    /** Offers a command that has ended to the slow log, if it has run in time slices. */
+    private void logSlices(PendingReply reply) {
+        Stopwatch sliceTime = reply.sliceTime;
+        if (sliceTime != null) {
+            reply.sliceTime = null;
+            slowLog.onEnd(reply.commandName(), reply.authState().host(), sliceTime.elapsedNanos());
+        }
     }
 
     /** Responds when one of these queues or rooms has data, or when the wait times out. */
@@ -522,6 +540,7 @@ public final class ReplyScheduler {
      */
     private void sendWhenDurable(PendingReply reply) {
         auditor.end(reply, reply.errorCode);
+        logSlices(reply);
         rememberRejection(reply);
         reply.setHoldsLaterCommands(false);
         if (reply.unreadReplyBudget() != null

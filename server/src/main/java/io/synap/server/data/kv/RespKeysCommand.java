@@ -11,8 +11,6 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.stats.SlowLog;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +28,6 @@ final class RespKeysCommand {
     private final RespReplyEncoder matchedKeys;
     private final KeyCollector collector;
     private @Nullable SuspendedCommand suspension;
-    private final List<byte[]> arguments;
-    private long elapsedNanos;
     private long cursor;
     /** The log position that must be synced before the reply. */
     private long requiredPosition;
@@ -40,7 +36,6 @@ final class RespKeysCommand {
         this.loop = call.loop();
         this.connection = call.caller();
         this.matchedKeys = loop.newReply(call.reply().isResp3());
-        this.arguments = SlowLog.truncateArguments(call.arguments());
         this.collector = new KeyCollector(
                 matchedKeys,
                 call.accessFilter(),
@@ -70,13 +65,16 @@ final class RespKeysCommand {
     }
 
     private void runSlice() {
+        Objects.requireNonNull(suspension).runTimed(this::scanSlice);
+    }
+
+    private void scanSlice() {
         if (connection.isClosing()) {
             matchedKeys.discard();
             return;
         }
-        long startNanos = System.nanoTime();
         try (var _ = loop.scope().enter(connection.client())) {
-            scanUntil(startNanos + EventLoopTimeSlices.SLICE_NANOS);
+            scanUntil(System.nanoTime() + EventLoopTimeSlices.SLICE_NANOS);
             connection.setPartialReplyBytes(cursor == 0 ? 0 : matchedKeys.bytes());
         } catch (SynapException e) {
             // A long script holds a shard, so retry this slice later, unless the wait has timed out.
@@ -94,12 +92,10 @@ final class RespKeysCommand {
             connection.failed(e);
             return;
         }
-        elapsedNanos += System.nanoTime() - startNanos;
         if (cursor != 0) {
             connection.nextSlice(this::runSlice);
             return;
         }
-        loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
         Objects.requireNonNull(suspension).complete(requiredPosition, this::write);
     }
 

@@ -52,6 +52,7 @@ final class LongRunningScript {
         this.function = function;
         this.arguments = commandExecutor.truncatedRequestCopy();
         this.suspension = caller.suspend();
+        suspension.continuesUntil(ended);
         this.transaction = access.pause();
     }
 
@@ -84,10 +85,11 @@ final class LongRunningScript {
      */
     void schedule() {
         HistoryMissException miss = commandExecutor.takePendingCacheMiss();
+        Runnable slice = () -> suspension.runTimed(this::runSlice);
         if (miss == null) {
-            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), this::runSlice);
+            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), slice);
         } else {
-            miss.whenFree(loop.eventLoop(), this::runSlice);
+            miss.whenFree(loop.eventLoop(), slice);
         }
     }
 

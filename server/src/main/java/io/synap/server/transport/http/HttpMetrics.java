@@ -102,7 +102,7 @@ public final class HttpMetrics implements RequestMetricSource {
         histogram(
                 families,
                 "http_request_duration_seconds",
-                "Time from a request's headers to the end of its response.",
+                "Time from a request's headers to the end of its response, without the wait of a long poll.",
                 HttpRouteMetrics::durations);
         histogram(families, "http_request_size_bytes", "Size of request bodies.", HttpRouteMetrics::requestSizes);
         histogram(families, "http_response_size_bytes", "Size of response bodies.", HttpRouteMetrics::responseSizes);

@@ -486,7 +486,8 @@ final class HttpResponseWriter {
             unmatchedRouteMetrics.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
             return;
         }
-        entry.counter().record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+        long unblockedNanos = exchange.withoutBlockedTime(nanos);
+        entry.counter().record(exchange.status(), unblockedNanos, requestBytes, responseBytes, exchange.span());
         exchange.recordCompletion(nanos);
     }
 }

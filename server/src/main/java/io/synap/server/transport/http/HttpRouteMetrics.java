@@ -21,7 +21,7 @@ public final class HttpRouteMetrics {
      * Records an answered request.
      *
      * @param status the status of the response
-     * @param nanos time from the request's headers to the end of the response
+     * @param nanos time from the request's headers to the end of the response, without the wait of a long poll
      * @param span null if the request is not traced
      */
     public void record(int status, long nanos, long requestBytes, long responseBytes, @Nullable RequestSpan span) {

@@ -138,6 +138,7 @@ public final class AtomicCommandExecutor {
 
     /** Executes a command, and converts a failure to an error reply. */
     private void executeOrReplyWithError(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+        long startNanos = System.nanoTime();
         RespCommandContext call = pushContext();
         RespClientState client = caller.client();
         String enclosingCommand = client.lastCommand();
@@ -177,7 +178,8 @@ public final class AtomicCommandExecutor {
         } finally {
             popContext(call, client, enclosingCommand);
         }
-        call.recordMetrics(command, reply.errorCount() != errorsBefore);
+        int resourceIndex = call.countTimed(command, reply.errorCount() != errorsBefore);
+        loop.slowTimer().recordNestedCommand(command, resourceIndex, System.nanoTime() - startNanos);
         reply.restoreErrorCount(errorsBefore);
     }
 

@@ -12,7 +12,6 @@ import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.synap.server.transport.resp.relay.BlockingTimeoutRewriter;
-import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -45,9 +44,6 @@ public final class BlockingCommand {
     private final List<SuspendedCommand.AwaitedResource> awaitedResources;
     private final boolean needsResources;
 
-    /** The truncated arguments, for the slow log. */
-    private final List<byte[]> arguments;
-
     /** The connection's suspended command; null until {@link #suspend}. */
     private @Nullable SuspendedCommand suspension;
 
@@ -71,10 +67,9 @@ public final class BlockingCommand {
                 call.loop().node().leaderTracker() != null && !call.name().equals("xread");
         this.request = needsLeader ? RespRequestEncoder.encode(call.arguments()) : null;
         this.needsResources = call.name().equals("xreadgroup");
-        this.arguments = SlowLog.truncateArguments(call.arguments());
         this.attempt = (reply, timedOut) -> {
             try {
-                return runTimed(attempt, reply, timedOut);
+                return attempt.tryReply(reply, timedOut);
             } catch (ShardNotServedException e) {
                 throw e.withSlotOf(names.stream());
             } catch (SynapException e) {
@@ -97,17 +92,6 @@ public final class BlockingCommand {
         this.awaitedResources = names.stream()
                 .map(name -> new SuspendedCommand.AwaitedResource(database, Bytes.of(name)))
                 .toList();
-    }
-
-    /** As in Redis, the slow log gets the time of the attempt that replies, without the time spent waiting. */
-    private boolean runTimed(Attempt timed, RespReplyEncoder reply, boolean timedOut) {
-        long startNanos = System.nanoTime();
-        boolean replied = timed.tryReply(reply, timedOut);
-        // The dispatcher logs a command that has not blocked.
-        if (replied && suspension != null) {
-            connection.loop().slowTimer().recordSlicedCommand(connection, System.nanoTime() - startNanos, arguments);
-        }
-        return replied;
     }
 
     /**
@@ -176,7 +160,6 @@ public final class BlockingCommand {
         connection.client().effects().reset();
         suspended.needsResources = needsResources;
         suspended.awaitedResources = awaitedResources;
-        suspended.arguments = arguments;
         suspended.request = request;
         suspended.onEnd(waiter::cancel);
         suspended.allowUnblock(reply -> replyOnTimeout(attempt, reply));

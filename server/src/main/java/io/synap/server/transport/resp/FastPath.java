@@ -342,13 +342,13 @@ final class FastPath {
                 access.notifyKeyMiss(keyAddress, keyLength);
                 reply.nullBulk();
                 metrics.recordMiss(GET_INDEX);
-                counters.calls[GET_INDEX]++;
+                counters.fastPathCalls[GET_INDEX]++;
             } else if (!KeyValueEntry.isSmallString(entryAddress)) {
                 return FALL_BACK;
             } else {
                 reply.smallValue(entryAddress);
                 metrics.recordSuccess(GET_INDEX);
-                counters.calls[GET_INDEX]++;
+                counters.fastPathCalls[GET_INDEX]++;
             }
         } finally {
             access.close();
@@ -397,11 +397,11 @@ final class FastPath {
         if (error == null) {
             reply.ok();
             metrics.recordSuccess(SET_INDEX);
-            counters.calls[SET_INDEX]++;
+            counters.fastPathCalls[SET_INDEX]++;
         } else {
             reply.error(error);
             metrics.recordFailure(SET_INDEX);
-            counters.calls[SET_INDEX]++;
+            counters.fastPathCalls[SET_INDEX]++;
             counters.failures[SET_INDEX]++;
         }
         recordExecuted("set");
@@ -444,7 +444,7 @@ final class FastPath {
                 reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdSequence));
         metrics.setResourceName(roomAddress, roomLength);
         metrics.recordSuccess(XADD_INDEX);
-        counters.calls[XADD_INDEX]++;
+        counters.fastPathCalls[XADD_INDEX]++;
         recordExecuted("xadd");
         return position;
     }

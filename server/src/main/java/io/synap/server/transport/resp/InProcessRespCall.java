@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.commandstats.Stopwatch;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.dispatch.UnexecutedCommandException;
 import io.synap.server.core.dispatch.WalFullException;
@@ -15,6 +16,7 @@ import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
+import io.synap.server.transport.resp.stats.SlowLog;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +55,12 @@ final class InProcessRespCall implements RespCaller {
     /** Whether the command waits for free space in the write-ahead log. */
     private boolean awaitsLogSpace;
 
+    /** Sums the command's time slices, including those of its suspension. */
+    private final Stopwatch stopwatch = new Stopwatch();
+
+    /** The truncated arguments of a command that has yielded, until it is logged; otherwise null. */
+    private @Nullable List<byte[]> slowLogArguments;
+
     private boolean firstSliceDone;
     /** The bytes reserved in the {@link RequestHeapBudget} for a reply that is still being built. */
     private final HeapReservation partialReplyReservation = new HeapReservation();
@@ -75,11 +83,14 @@ final class InProcessRespCall implements RespCaller {
      * Executes the first slice. Errors of this slice are thrown, so that the caller can retry or forward the request.
      */
     CompletableFuture<byte[]> start() {
+        stopwatch.start();
         try {
             executeSlice();
         } catch (RuntimeException e) {
             failed(e);
             throw translateError(e);
+        } finally {
+            stopwatch.stop();
         }
         firstSliceDone = true;
         return result;
@@ -109,8 +120,13 @@ final class InProcessRespCall implements RespCaller {
         }
         if (result.isDone()) {
             releaseResources();
-        } else if (suspension == null) {
+            return;
+        }
+        if (suspension == null) {
             scheduleNextSlice();
+        }
+        if (!firstSliceDone && !command.spec().hasSecrets()) {
+            slowLogArguments = SlowLog.truncateArguments(parsed);
         }
     }
 
@@ -160,6 +176,7 @@ final class InProcessRespCall implements RespCaller {
         // Refresh the cached time that commands see.
         access.refreshClockAndBudget();
         access.beginCommand();
+        stopwatch.start();
         try (var _ = loop.scope().enter(client)) {
             step.run();
         } catch (ShardBusyException e) {
@@ -172,6 +189,7 @@ final class InProcessRespCall implements RespCaller {
         } catch (RuntimeException e) {
             failed(e);
         } finally {
+            stopwatch.stop();
             access.endBatch();
         }
     }
@@ -201,8 +219,18 @@ final class InProcessRespCall implements RespCaller {
 
     private void complete(RespReplyEncoder reply) {
         byte[] encoded = copyReplyWithinLimit(reply);
+        logIfSlow();
         // A RESP reply that starts with '-' is an error.
         result.complete(hasScriptEffects && encoded[0] == '-' ? toNonRetryableError(encoded) : encoded);
+    }
+
+    /** Offers a command that has yielded to the slow log. Its transport records the metrics. */
+    private void logIfSlow() {
+        List<byte[]> logged = slowLogArguments;
+        if (logged != null) {
+            slowLogArguments = null;
+            loop.shared().logIfSlow(stopwatch.elapsedNanos(), logged, client.address(), client.name());
+        }
     }
 
     /**
@@ -283,7 +311,7 @@ final class InProcessRespCall implements RespCaller {
 
     @Override
     public SuspendedCommand suspend() {
-        SuspendedCommand started = new SuspendedCommand(this, loop.eventLoop());
+        SuspendedCommand started = new SuspendedCommand(this, loop.eventLoop(), stopwatch);
         suspension = started;
         return started;
     }
@@ -335,6 +363,7 @@ final class InProcessRespCall implements RespCaller {
     @Override
     public void failed(Throwable cause) {
         boolean isRepeatable = progress != null && progress.isRetryable() && !hasChangedData;
+        logIfSlow();
         releaseResources();
         if (isRepeatable && cause instanceof SynapException refusal) {
             result.completeExceptionally(new UnexecutedCommandException(refusal));

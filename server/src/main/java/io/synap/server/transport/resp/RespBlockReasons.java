@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.server.core.commandstats.Stopwatch;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
@@ -178,7 +179,7 @@ public final class RespBlockReasons {
         if (connection.loop().atomicExecutor().isExecuting()) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
-        SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
+        SuspendedCommand started = new SuspendedCommand(connection, eventLoop, new Stopwatch());
         connection.client().authState().noteSubscriptionOrWait();
         suspension = started;
         // The command has already handed its change to another thread, which may have written it.

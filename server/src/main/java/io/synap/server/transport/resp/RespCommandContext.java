@@ -13,6 +13,7 @@ import io.synap.protocol.oplog.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.dispatch.NotFoundMessages;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
@@ -517,24 +518,37 @@ public final class RespCommandContext {
         keyMissed = true;
     }
 
-    /** Counts the command in the metrics when it has ended. */
-    void recordMetrics(RespCommandEntry command, boolean failed) {
+    /** Counts a command that has ended, and that gets a share of its batch's time. */
+    void countInBatch(RespCommandEntry command, boolean failed) {
+        countCallAndSetResourceName(command, failed);
+        if (failed) {
+            loop.metrics().recordFailure(command.index());
+        } else if (keyMissed) {
+            loop.metrics().recordMiss(command.index());
+        } else {
+            loop.metrics().recordSuccess(command.index());
+        }
+    }
+
+    /** Counts a command that is timed individually. Returns the result of {@link RespCommandMetrics#countTimed}. */
+    int countTimed(RespCommandEntry command, boolean failed) {
+        countCallAndSetResourceName(command, failed);
+        if (failed && hasConnection()) {
+            loop.metrics().recordErrorReply();
+        }
+        ResourceStatusLabel success = keyMissed ? ResourceStatusLabel.EMPTY : ResourceStatusLabel.SUCCESS;
+        return loop.metrics().countTimed(command.index(), failed ? ResourceStatusLabel.ERROR : success);
+    }
+
+    private void countCallAndSetResourceName(RespCommandEntry command, boolean failed) {
         if (failed) {
             loop.counters().recordFailure(command.index(), reply.lastErrorCode());
         } else {
             loop.counters().calls[command.index()]++;
         }
-        RespCommandMetrics metrics = loop.metrics();
         int nameIndex = Math.max(command.spec().metricResourceArgumentIndex(), metricNameIndex);
         if (nameIndex > 0 && nameIndex < arguments.count()) {
-            metrics.setResourceName(arguments.address(nameIndex), arguments.length(nameIndex));
-        }
-        if (failed) {
-            metrics.recordFailure(command.index());
-        } else if (keyMissed) {
-            metrics.recordMiss(command.index());
-        } else {
-            metrics.recordSuccess(command.index());
+            loop.metrics().setResourceName(arguments.address(nameIndex), arguments.length(nameIndex));
         }
     }
 

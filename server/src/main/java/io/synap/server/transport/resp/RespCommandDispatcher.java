@@ -145,11 +145,12 @@ final class RespCommandDispatcher {
         connection.route().clearBlockedSince();
         RespClientState client = connection.client();
         if (command == null) {
-            metrics.recordInvalidRequest();
+            metrics.recordErrorReply();
         } else if ((failed || !command.isQueued(client)) && !client.carriesHeartbeats()) {
-            call.recordMetrics(command, failed);
-            if (command.acceptsArgumentCount(arguments.count())) {
-                slowTimer.endCommand(connection, command, arguments);
+            if (!command.acceptsArgumentCount(arguments.count()) || slowTimer.tryAddToRun(connection, command)) {
+                call.countInBatch(command, failed);
+            } else {
+                slowTimer.endCommand(connection, command, arguments, call.countTimed(command, failed));
             }
         }
         // CLIENT CACHING applies to one command, or to a whole transaction.
@@ -190,7 +191,7 @@ final class RespCommandDispatcher {
 
     /** Replies to malformed input with an error, and closes the connection. */
     void replyProtocolErrorAndClose(RespConnection connection, SynapException malformed) {
-        metrics.recordInvalidRequest();
+        metrics.recordErrorReply();
         if (connection.route().hasForwardedRequestsInFlight()) {
             connection.route().deferProtocolError(malformed);
             return;
@@ -452,7 +453,7 @@ final class RespCommandDispatcher {
         SlicedCommandProgress ended = call.takeProgress();
         if (ended != null) {
             awaitedPosition = Math.max(awaitedPosition, ended.awaitedPosition());
-            slowTimer.addEarlierNanos(ended.elapsedNanos());
+            slowTimer.setEarlierSliceNanos(ended.elapsedNanos());
             connection.input().endProgress(ended);
         }
     }

@@ -110,7 +110,7 @@ public final class RespEventLoop {
         reply.countErrorsIn(counters, metrics);
         this.fastPath = new FastPath(access, shared.accessControl(), commands, reply, metrics, counters, settings);
         this.parsers = new RespParserPool(settings.limits());
-        this.slowTimer = new SlowCommandTimer(shared, settings.limits(), counters);
+        this.slowTimer = new SlowCommandTimer(shared, settings.limits(), counters, metrics);
         this.call = new RespCommandContext(this, reply);
         this.atomicExecutor = new AtomicCommandExecutor(this, reply);
         reply.setErrorListener(atomicExecutor::noteError);
@@ -185,7 +185,7 @@ public final class RespEventLoop {
         return counters;
     }
 
-    public SlowCommandTimer slowTimer() {
+    SlowCommandTimer slowTimer() {
         return slowTimer;
     }
 
@@ -313,7 +313,7 @@ public final class RespEventLoop {
         systemRecordPositionBeforeBatch = node().records().lastWritePosition();
         access.refreshClockAndBudget();
         pauseGate.refresh();
-        slowTimer.beginBatch(startNanos, end);
+        slowTimer.beginBatch(startNanos, end, span);
         reply.beginBatch(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons blockReasons = connection.blockReasons();
@@ -362,13 +362,11 @@ public final class RespEventLoop {
             executing = false;
         }
         connection.closeIfRequestedDuringBatch();
-        long endNanos = System.nanoTime();
-        slowTimer.endRun(connection, endNanos);
         int batchCommandCount = (int) (commandCount - commandCountBefore);
+        slowTimer.endBatch(connection, batchCommandCount);
         if (span != null && requestAddress > start && !connection.client().carriesHeartbeats()) {
             endSpan(span, connection, batchCommandCount);
         }
-        metrics.recordBatch(batchCommandCount, endNanos - startNanos, span);
         return requestAddress;
     }
 
@@ -416,6 +414,7 @@ public final class RespEventLoop {
             int errorsBefore = reply.errorCount();
             boolean replied;
             try {
+                command.stopwatch.start();
                 reply.beginCommand();
                 replied = attempt.tryReply(reply, /* timedOut= */ false);
             } catch (ShardBusyException e) {
@@ -426,6 +425,7 @@ public final class RespEventLoop {
                 replied = true;
             } finally {
                 reply.disableLimit();
+                command.stopwatch.stop();
             }
             attributeLastWriteTo(connection);
             access.endBatch();
@@ -460,7 +460,7 @@ public final class RespEventLoop {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
         access.refreshClockAndBudget();
-        slowTimer.beginBatch(System.nanoTime(), end);
+        slowTimer.beginBatch(System.nanoTime(), end, /* span= */ null);
         try (var _ = scope.enter(connection.client())) {
             if (!dispatch(connection, parser.arguments())) {
                 parser.keepRequestForRetry();
@@ -549,6 +549,9 @@ public final class RespEventLoop {
 
     private boolean dispatch(RespConnection connection, RespArguments arguments) {
         boolean done = dispatcher.execute(connection, arguments);
+        if (!done) {
+            slowTimer.endSlice(connection);
+        }
         commandCount += done && !connection.client().carriesHeartbeats() ? 1 : 0;
         return done;
     }

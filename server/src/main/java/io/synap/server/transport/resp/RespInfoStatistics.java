@@ -74,24 +74,24 @@ public final class RespInfoStatistics {
 
     /**
      * Adds the lines of INFO commandstats. The time of the fast path is split among GET, SET and XADD in proportion to
-     * their calls.
+     * their calls on it.
      */
     public synchronized void addCommandStats(Map<String, Object> lines) {
         long fastCalls = FAST_PATH_COMMANDS.stream()
-                .mapToLong(name -> sum(counters -> counters.calls[CommandCatalogue.indexOf(name)]))
+                .mapToLong(name -> sum(counters -> counters.fastPathCalls[CommandCatalogue.indexOf(name)]))
                 .sum();
         double nanosPerFastCall = sum(counters -> counters.fastPathNanos) / (double) Math.max(1, fastCalls);
         for (int i = 0; i < CommandCatalogue.ALL.size(); i++) {
             int index = i;
             String command = CommandCatalogue.ALL.get(i).redisName();
-            long totalCalls = sum(counters -> counters.calls[index]);
+            long fastPathCalls = sum(counters -> counters.fastPathCalls[index]);
+            long totalCalls = fastPathCalls + sum(counters -> counters.calls[index]);
             long totalRejections = sum(counters -> counters.rejections[index]);
             if (totalCalls == 0 && totalRejections == 0) {
                 continue;
             }
             String name = "cmdstat_" + command.toLowerCase(Locale.ROOT);
-            long nanos = sum(counters -> counters.nanos[index])
-                    + (FAST_PATH_COMMANDS.contains(command) ? (long) (nanosPerFastCall * totalCalls) : 0);
+            long nanos = sum(counters -> counters.nanos[index]) + (long) (nanosPerFastCall * fastPathCalls);
             long calls = sinceReset(name, totalCalls);
             long micros = Math.max(0, sinceReset(name + " nanos", nanos)) / 1000;
             long failures = sinceReset(name + " failures", sum(counters -> counters.failures[index]));

@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
@@ -127,6 +128,11 @@ public final class RespServer {
 
     public SlowLog slowLog() {
         return shared.slowLog();
+    }
+
+    /** Implements {@link CommandMetricsRecorder.SlicedCommandListener}. The entry shows only the command's name. */
+    public void logIfSlow(String command, String host, long nanos) {
+        shared.logIfSlow(nanos, List.of(SlowLog.bytes(command)), host + ":0", /* clientName= */ "");
     }
 
     /** The open connections, oldest first. */

@@ -122,6 +122,15 @@ public final class RespSharedState {
         return slowLog;
     }
 
+    /** Adds a command to the slow log if its execution time reaches the threshold. */
+    void logIfSlow(long nanos, List<byte[]> truncatedArguments, String address, String clientName) {
+        RespDynamicSettings current = dynamicSettings;
+        if (current.slowMicros() >= 0 && nanos >= current.slowMicros() * 1000L) {
+            long nowMillis = node.wallClock().millis();
+            slowLog.add(nowMillis, nanos, truncatedArguments, address, clientName, current.slowEntriesMax());
+        }
+    }
+
     public AclLog aclLog() {
         return aclLog;
     }

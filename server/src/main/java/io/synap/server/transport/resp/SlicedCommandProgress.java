@@ -102,11 +102,13 @@ public final class SlicedCommandProgress {
     /** Ends a slice that is followed by another. */
     void endSlice() {
         partialReplyBytesMax = partialReplyBytes() + SLICE_REPLY_BYTES_MAX;
-        if (sliceStartNanos != 0) {
-            elapsedNanos += System.nanoTime() - sliceStartNanos;
-        }
         steps = 0;
         sliceStartNanos = 0;
+    }
+
+    /** Adds the time of a slice that is followed by another. */
+    void addElapsedNanos(long nanos) {
+        elapsedNanos += nanos;
     }
 
     /** The time of all slices except the last. */

@@ -4,32 +4,36 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespLimits;
 import io.synap.protocol.resp.RespParser;
-import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times commands and adds the slow ones to the slow log. Confined to one event loop.
+ * Times commands for INFO and the metrics, and adds the slow ones to the slow log. Confined to one event loop.
  *
  * <p>Reading the clock costs a large part of a short command's time, so consecutive commands are timed together as a
  * <em>run</em>. A run consists of fast path commands, or of small requests for one command that has Redis's
  * {@code fast} flag. If a run is slow, its last command is logged with the number of commands. All other commands are
  * timed individually.
+ *
+ * <p>A command that yields or blocks is recorded once, when it ends, with the sum of its time slices. The commands of a
+ * transaction or script are timed individually, and their time is also a part of the enclosing command's.
  */
-public final class SlowCommandTimer {
+final class SlowCommandTimer {
     private static final int RUN_COMMANDS_MAX = 16;
     private static final int RUN_REQUEST_BYTES_MAX = 512;
     private static final int FAST_PATH = -1;
 
     private final RespSharedState shared;
     private final RespCommandCounters counters;
+    private final RespCommandMetrics metrics;
     /** Parses the last command of a run for the log. */
     private final RespParser parser;
 
-    private RespDynamicSettings dynamicSettings;
     /** The slow log threshold. 0 logs every command, and a negative value disables the slow log. */
     private long thresholdNanos;
 
@@ -47,32 +51,51 @@ public final class SlowCommandTimer {
 
     private long inputEnd;
 
-    SlowCommandTimer(RespSharedState shared, RespLimits limits, RespCommandCounters counters) {
+    /** The time that the current command took in earlier batches. */
+    private long earlierSliceNanos;
+
+    /** Null if the batch is not traced. */
+    private @Nullable RequestSpan batchSpan;
+    /** The number of the batch's commands that were timed individually. */
+    private int timedCommands;
+    /** The batch's start time, plus the time of the commands and slices that were timed individually. */
+    private long shortCommandsStartNanos;
+
+    SlowCommandTimer(
+            RespSharedState shared, RespLimits limits, RespCommandCounters counters, RespCommandMetrics metrics) {
         this.counters = counters;
+        this.metrics = metrics;
         this.shared = shared;
         this.parser = new RespParser(limits);
-        this.dynamicSettings = shared.dynamicSettings();
     }
 
     /** Starts timing a batch that begins at {@code nanos} and whose input ends at the address {@code end}. */
-    void beginBatch(long nanos, long end) {
+    void beginBatch(long nanos, long end, @Nullable RequestSpan span) {
         inputEnd = end;
         requestAddress = 0;
-        dynamicSettings = shared.dynamicSettings();
-        thresholdNanos = dynamicSettings.slowMicros() * 1000L;
+        thresholdNanos = shared.dynamicSettings().slowMicros() * 1000L;
         allowsRuns = thresholdNanos != 0 && shared.monitors().isEmpty();
         startNanos = nanos;
         runLength = 0;
+        batchSpan = span;
+        timedCommands = 0;
+        shortCommandsStartNanos = nanos;
     }
 
-    /** Returns the last clock reading, which is stale if the slow log is disabled. */
+    /** Ends a batch of this many commands. Those that were not timed individually share the rest of its time. */
+    void endBatch(RespConnection connection, int commands) {
+        long nowNanos = System.nanoTime();
+        endRun(connection, nowNanos);
+        metrics.recordBatch(commands, commands - timedCommands, nowNanos - shortCommandsStartNanos, batchSpan);
+    }
+
     long lastClockReadNanos() {
         return startNanos;
     }
 
-    /** Adds the time that the current command took in earlier batches. */
-    void addEarlierNanos(long nanos) {
-        startNanos -= nanos;
+    /** Sets the time that the current command took in earlier batches. */
+    void setEarlierSliceNanos(long nanos) {
+        earlierSliceNanos = nanos;
     }
 
     /** Whether commands can be measured together; not if every command is logged or monitored. */
@@ -114,47 +137,93 @@ public final class SlowCommandTimer {
 
     /** Starts timing a command of the general path; {@code command} is null if it is unknown. */
     void beginCommand(RespConnection connection, @Nullable RespCommandEntry command) {
+        earlierSliceNanos = 0;
         if (command == null || !command.isFast() || connection.progress() != null) {
             requestAddress = 0;
         }
         boolean extendsRun =
                 command != null && requestAddress != 0 && command.index() == runCommand && runLength < RUN_COMMANDS_MAX;
-        if (runLength > 0 && !extendsRun && thresholdNanos >= 0) {
+        if (runLength > 0 && !extendsRun) {
             endRun(connection, System.nanoTime());
         }
     }
 
-    /** Adds an executed command to the run if it qualifies; otherwise records its own duration. */
-    void endCommand(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
-        if (thresholdNanos < 0) {
-            return;
+    /** Adds an executed command of the general path to the run, and returns false if it does not qualify. */
+    boolean tryAddToRun(RespConnection connection, RespCommandEntry command) {
+        if (requestAddress == 0 || connection.blockReasons().isBlocked()) {
+            return false;
         }
-        if (requestAddress != 0 && !connection.blockReasons().isBlocked()) {
-            runCommand = command.index();
-            lastRunRequestAddress = requestAddress;
-            requestAddress = 0;
-            runLength++;
-            return;
-        }
-        long nowNanos = System.nanoTime();
-        runLength = 0;
-        counters.nanos[command.index()] += nowNanos - startNanos;
-        // A suspended command has not ended yet; it calls recordSlicedCommand later.
-        if (isSlow(nowNanos - startNanos)
-                && !command.spec().hasSecrets()
-                && !connection.blockReasons().has(RespBlockReasons.SUSPENDED)) {
-            log(connection, nowNanos - startNanos, SlowLog.truncateArguments(arguments));
-        }
-        startNanos = nowNanos;
+        runCommand = command.index();
+        lastRunRequestAddress = requestAddress;
+        requestAddress = 0;
+        runLength++;
+        return true;
     }
 
-    /** Reports the total time of a command that was executed in slices, or that has blocked. */
-    public void recordSlicedCommand(RespCaller connection, long nanos, List<byte[]> arguments) {
-        dynamicSettings = shared.dynamicSettings();
-        thresholdNanos = dynamicSettings.slowMicros() * 1000L;
-        if (isSlow(nanos)) {
-            log(connection, nanos, arguments);
+    /** Ends a time slice of a command that will be dispatched again. */
+    void endSlice(RespConnection connection) {
+        long nanos = takeSliceNanos(connection);
+        SlicedCommandProgress progress = connection.progress();
+        if (progress != null) {
+            progress.addElapsedNanos(nanos);
         }
+    }
+
+    /**
+     * Records a command that is timed individually. A suspended command is recorded when its suspension ends.
+     *
+     * @param resourceIndex the result of {@link RespCommandMetrics#countTimed}
+     */
+    void endCommand(RespConnection connection, RespCommandEntry command, RespArguments arguments, int resourceIndex) {
+        long nanos = earlierSliceNanos + takeSliceNanos(connection);
+        timedCommands++;
+        SuspendedCommand suspension = connection.suspension();
+        if (suspension != null) {
+            recordAtEnd(suspension, connection, command, arguments, resourceIndex, nanos);
+            return;
+        }
+        recordDuration(command, resourceIndex, nanos, batchSpan);
+        if (isSlow(nanos) && !command.spec().hasSecrets()) {
+            log(connection, nanos, SlowLog.truncateArguments(arguments));
+        }
+    }
+
+    private void recordAtEnd(
+            SuspendedCommand suspension,
+            RespConnection connection,
+            RespCommandEntry command,
+            RespArguments arguments,
+            int resourceIndex,
+            long nanosSoFar) {
+        List<byte[]> logged = command.spec().hasSecrets() ? null : SlowLog.truncateArguments(arguments);
+        RequestSpan span = batchSpan;
+        suspension.setTimeRecorder(suspendedNanos -> {
+            long nanos = nanosSoFar + suspendedNanos;
+            recordDuration(command, resourceIndex, nanos, span);
+            if (logged != null) {
+                log(connection, nanos, logged);
+            }
+        });
+    }
+
+    /** Records a command of a transaction or script. The slow log gets only the enclosing command. */
+    void recordNestedCommand(RespCommandEntry command, int resourceIndex, long nanos) {
+        recordDuration(command, resourceIndex, nanos, /* span= */ null);
+    }
+
+    private void recordDuration(RespCommandEntry command, int resourceIndex, long nanos, @Nullable RequestSpan span) {
+        counters.nanos[command.index()] += nanos;
+        metrics.recordDuration(command.index(), resourceIndex, nanos, span);
+    }
+
+    /** Returns the current command's time in this batch, and removes it from the time of the short commands. */
+    private long takeSliceNanos(RespConnection connection) {
+        long nowNanos = System.nanoTime();
+        // If the command was expected to extend a run, no clock reading separates them, and the run gets the time.
+        long nanos = runLength > 0 ? 0 : nowNanos - startNanos;
+        endRun(connection, nowNanos);
+        shortCommandsStartNanos += nanos;
+        return nanos;
     }
 
     private boolean isSlow(long nanos) {
@@ -176,14 +245,8 @@ public final class SlowCommandTimer {
         log(connection, elapsedNanos, arguments);
     }
 
-    private void log(RespCaller connection, long elapsedNanos, List<byte[]> arguments) {
-        shared.slowLog()
-                .add(
-                        shared.node().wallClock().millis(),
-                        elapsedNanos,
-                        arguments,
-                        connection.client().address(),
-                        connection.client().name(),
-                        dynamicSettings.slowEntriesMax());
+    private void log(RespConnection connection, long nanos, List<byte[]> arguments) {
+        RespClientState client = connection.client();
+        shared.logIfSlow(nanos, arguments, client.address(), client.name());
     }
 }

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.oplog.Bytes;
+import io.synap.server.core.commandstats.Stopwatch;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import java.util.Objects;
@@ -13,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +25,14 @@ import org.slf4j.LoggerFactory;
 public final class SuspendedCommand {
     private final RespCaller caller;
     private final EventExecutor eventLoop;
+
+    /** Runs while the command executes, and not while it waits. */
+    final Stopwatch stopwatch;
+
+    private @Nullable LongConsumer timeRecorder;
+    /** The work that continues after a disconnect; null if a disconnect ends the command. */
+    private @Nullable CompletionStage<?> remainingWork;
+
     private @Nullable Future<?> timer;
     private @Nullable Runnable onEnd;
     private @Nullable Runnable onSuccess;
@@ -46,18 +56,36 @@ public final class SuspendedCommand {
     /** Whether the command fails if one of the {@link #awaitedResources} is deleted; any thread can read it. */
     public volatile boolean needsResources;
 
-    /** The truncated arguments of a blocking command, for the slow log. */
-    public List<byte[]> arguments = List.of();
-
     /** The command's index in the catalogue, for counting a failure; -1 if it is not counted. */
     int commandIndex = -1;
 
     /** A key or room of a database, or a queue. */
     public record AwaitedResource(int database, Bytes name) {}
 
-    SuspendedCommand(RespCaller caller, EventExecutor eventLoop) {
+    SuspendedCommand(RespCaller caller, EventExecutor eventLoop, Stopwatch stopwatch) {
         this.caller = caller;
         this.eventLoop = eventLoop;
+        this.stopwatch = stopwatch;
+    }
+
+    /** Runs a time slice of the command, and adds it to the command's execution time. */
+    public void runTimed(Runnable slice) {
+        stopwatch.start();
+        try {
+            slice.run();
+        } finally {
+            stopwatch.stop();
+        }
+    }
+
+    /** Sets the callback that gets the nanoseconds of execution since the suspension, once, when the command ends. */
+    void setTimeRecorder(LongConsumer recorder) {
+        timeRecorder = recorder;
+    }
+
+    /** Declares that a disconnect does not stop the command. The work must complete on the command's event loop. */
+    public void continuesUntil(CompletionStage<?> work) {
+        remainingWork = work;
     }
 
     /**
@@ -125,7 +153,7 @@ public final class SuspendedCommand {
      * its timeout nor CLIENT UNBLOCK can end it afterwards.
      */
     public void endWait() {
-        end();
+        cancelWait();
         emptyReply = null;
         awaitedResources = List.of();
     }
@@ -185,8 +213,26 @@ public final class SuspendedCommand {
         });
     }
 
-    /** Cancels the timeout and runs the end callback, unless it has run. */
+    /** Ends the command after its reply or a disconnect, and records its execution time. */
     void end() {
+        cancelWait();
+        if (remainingWork == null) {
+            recordTime();
+        } else {
+            var _ = remainingWork.thenRun(this::recordTime);
+        }
+    }
+
+    private void recordTime() {
+        LongConsumer recorder = timeRecorder;
+        if (recorder != null) {
+            timeRecorder = null;
+            recorder.accept(stopwatch.elapsedNanos());
+        }
+    }
+
+    /** Cancels the timeout and runs the end callback, unless it has run. */
+    private void cancelWait() {
         Future<?> running = timer;
         if (running != null) {
             running.cancel(false);

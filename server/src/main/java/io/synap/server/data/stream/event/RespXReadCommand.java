@@ -147,8 +147,7 @@ public final class RespXReadCommand {
                 return true;
             }
             request.names.forEach(reader::checkReadable);
-            SlicedStreamRead read =
-                    new SlicedStreamRead(caller, blocked.arguments, reply.isResp3(), reader, /* withRoomNames= */ true);
+            SlicedStreamRead read = new SlicedStreamRead(caller, reply.isResp3(), reader, /* withRoomNames= */ true);
             return addRanges(read, request).replyOrContinue(blocked);
         } finally {
             reader.access().commit();

@@ -12,7 +12,6 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -84,12 +83,8 @@ final class SlicedStreamRead {
 
     private final List<RoomRead> roomReads = new ArrayList<>(1);
 
-    /** The truncated command arguments, for the slow log. */
-    private final List<byte[]> arguments;
-
     private @Nullable SuspendedCommand suspension;
     private long iterationBudgetNanos = EventLoopTimeSlices.SLICE_NANOS;
-    private long elapsedNanos;
     private int roomIndex;
     private long bufferedBytes;
 
@@ -101,23 +96,15 @@ final class SlicedStreamRead {
     private long requiredPosition;
 
     SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean withRoomNames) {
-        this(
-                call.caller(),
-                SlowLog.truncateArguments(call.arguments()),
-                call.reply().isResp3(),
-                reader,
-                withRoomNames);
+        this(call.caller(), call.reply().isResp3(), reader, withRoomNames);
     }
 
-    /** @param arguments the truncated arguments of the command */
-    SlicedStreamRead(
-            RespCaller caller, List<byte[]> arguments, boolean resp3, RespStreamReader reader, boolean withRoomNames) {
+    SlicedStreamRead(RespCaller caller, boolean resp3, RespStreamReader reader, boolean withRoomNames) {
         this.loop = caller.loop();
         this.connection = caller;
         this.reader = reader;
         this.resp3 = resp3;
         this.withRoomNames = withRoomNames;
-        this.arguments = arguments;
     }
 
     /**
@@ -203,6 +190,10 @@ final class SlicedStreamRead {
     }
 
     private void runIteration() {
+        Objects.requireNonNull(suspension).runTimed(this::readAndScheduleNext);
+    }
+
+    private void readAndScheduleNext() {
         if (connection.isClosing()) {
             discard();
             return;
@@ -236,11 +227,10 @@ final class SlicedStreamRead {
             connection.failed(e);
             return;
         }
-        elapsedNanos += System.nanoTime() - startNanos;
         if (roomIndex < roomReads.size()) {
             connection.nextSlice(continuation);
         } else {
-            finish();
+            Objects.requireNonNull(suspension).complete(requiredPosition, this::writeReply);
         }
     }
 
@@ -294,14 +284,6 @@ final class SlicedStreamRead {
         roomRead.nextOffset = nextOffset;
         if (nextOffset < 0 || roomRead.remaining == 0) {
             roomIndex++;
-        }
-    }
-
-    private void finish() {
-        loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
-        SuspendedCommand suspended = suspension;
-        if (suspended != null) {
-            suspended.complete(requiredPosition, this::writeReply);
         }
     }
 

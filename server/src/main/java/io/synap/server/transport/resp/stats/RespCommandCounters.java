@@ -28,7 +28,7 @@ public final class RespCommandCounters {
             ErrorCode.MOVED,
             ErrorCode.CROSS_SLOT);
 
-    /** The number of calls, indexed by the command's position in the catalogue, as are the next three arrays. */
+    /** The calls on the general path, indexed by the command's position in the catalogue, as are the other arrays. */
     public final long[] calls = new long[CommandCatalogue.ALL.size()];
 
     public final long[] failures = new long[calls.length];
@@ -38,6 +38,7 @@ public final class RespCommandCounters {
     public final long[] nanos = new long[calls.length];
     public final Map<String, Long> errors = new ConcurrentHashMap<>();
 
+    public final long[] fastPathCalls = new long[calls.length];
     /** The time of the commands of the fast path, which are measured together. */
     public long fastPathNanos;
 

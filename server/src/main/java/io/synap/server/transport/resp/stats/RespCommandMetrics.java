@@ -8,6 +8,7 @@ import io.synap.server.core.commandstats.KvCounters;
 import io.synap.server.core.commandstats.KvLatencyTimer;
 import io.synap.server.core.commandstats.KvOperationLabel;
 import io.synap.server.core.commandstats.KvStatusLabel;
+import io.synap.server.core.commandstats.PerResourceCounters;
 import io.synap.server.core.commandstats.ResourceBatchCounters;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.commandstats.ResourceStatusLabel;
@@ -21,8 +22,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the commands of one event loop of the Redis protocol. Confined to that loop. Within a batch it adds to plain
- * numbers; the counters that a scrape reads are updated once per batch.
+ * Counts the commands of one event loop of the Redis protocol. Confined to that loop.
+ *
+ * <p>Short commands are not timed individually. They are added to plain numbers, which {@link #recordBatch} moves to
+ * the counters that a scrape reads. Any other command is counted at once by {@link #countTimed}, and gets its own time
+ * from {@link #recordDuration}.
  */
 public final class RespCommandMetrics {
     private final RequestTracer tracer;
@@ -110,11 +114,59 @@ public final class RespCommandMetrics {
         if (family == null) {
             return false;
         }
-        ResourceBatchCounters resourceCounters = family == ResourceMetricFamily.QUEUE ? queues : rooms;
-        resourceCounters.count(
-                labels.operation(), outcome, nameAddress, nameLength, outcome == ResourceStatusLabel.SUCCESS);
-        nameAddress = 0;
+        ResourceBatchCounters batch = batchOf(family);
+        batch.count(takeResourceIndex(batch.counters(), labels, outcome), outcome);
         return true;
+    }
+
+    private ResourceBatchCounters batchOf(ResourceMetricFamily family) {
+        return family == ResourceMetricFamily.QUEUE ? queues : rooms;
+    }
+
+    /** Returns the counter index for the name from {@link #setResourceName}, and clears that name. */
+    private int takeResourceIndex(
+            PerResourceCounters resourceCounters, CommandMetricLabels labels, ResourceStatusLabel outcome) {
+        long name = nameAddress;
+        nameAddress = 0;
+        boolean exists = outcome == ResourceStatusLabel.SUCCESS;
+        return name == 0
+                ? resourceCounters.counterIndex(labels.operation())
+                : resourceCounters.counterIndex(name, nameLength, labels.operation(), exists);
+    }
+
+    /** Counts a command that is timed individually, and returns the resource index for {@link #recordDuration}. */
+    public int countTimed(int commandIndex, ResourceStatusLabel outcome) {
+        CommandMetricLabels labels = CommandMetricLabels.of(commandIndex);
+        ResourceMetricFamily family = labels.family();
+        if (family == null) {
+            KvStatusLabel status = switch (outcome) {
+                case SUCCESS -> KvStatusLabel.SUCCESS;
+                case EMPTY -> KvStatusLabel.MISS;
+                case ERROR -> KvStatusLabel.ERROR;
+            };
+            counters.count(labels.kv(), status, 1);
+            return 0;
+        }
+        PerResourceCounters resourceCounters = batchOf(family).counters();
+        int resourceIndex = takeResourceIndex(resourceCounters, labels, outcome);
+        resourceCounters.count(resourceIndex, outcome, 1);
+        return resourceIndex;
+    }
+
+    /**
+     * Records the execution time of one command.
+     *
+     * @param resourceIndex the result of {@link #countTimed}
+     * @param span null if the command is not traced
+     */
+    public void recordDuration(int commandIndex, int resourceIndex, long nanos, @Nullable RequestSpan span) {
+        CommandMetricLabels labels = CommandMetricLabels.of(commandIndex);
+        ResourceMetricFamily family = labels.family();
+        if (family == null) {
+            timer.record(labels.kv(), 1, nanos, span);
+        } else {
+            batchOf(family).counters().record(resourceIndex, 1, nanos, span);
+        }
     }
 
     private void countCall(int commandIndex) {
@@ -126,13 +178,16 @@ public final class RespCommandMetrics {
     /**
      * Counts a batch: the commands of one read of a socket.
      *
+     * @param shortCommands the number of those commands that were not timed individually
+     * @param nanos the total time of the short commands
      * @param span null if the batch is not traced
      */
-    public void recordBatch(int commands, long nanos, @Nullable RequestSpan span) {
-        if (commands == 0) {
+    public void recordBatch(int commands, int shortCommands, long nanos, @Nullable RequestSpan span) {
+        respCounters.add(RespCounterType.COMMANDS, commands);
+        if (shortCommands == 0) {
             return;
         }
-        long errors = queues.endBatch(commands, nanos, span) + rooms.endBatch(commands, nanos, span);
+        long errors = queues.endBatch(shortCommands, nanos, span) + rooms.endBatch(shortCommands, nanos, span);
         for (int i = 0; i < touchedCount; i++) {
             int index = batchCommandIndexes[i];
             KvOperationLabel label = CommandMetricLabels.of(index).kv();
@@ -142,20 +197,18 @@ public final class RespCommandMetrics {
             counters.count(label, KvStatusLabel.SUCCESS, callCount - missCount - failureCount);
             counters.count(label, KvStatusLabel.MISS, missCount);
             counters.count(label, KvStatusLabel.ERROR, failureCount);
-            // Only whole batches are timed, so each command gets an equal share of the duration.
-            timer.record(label, callCount, nanos * callCount / commands, span);
+            timer.record(label, callCount, nanos * callCount / shortCommands, span);
             errors += failureCount;
             calls[index] = 0;
             misses[index] = 0;
             failures[index] = 0;
         }
         touchedCount = 0;
-        respCounters.add(RespCounterType.COMMANDS, commands);
         respCounters.add(RespCounterType.ERRORS, errors);
     }
 
-    /** Counts an invalid request or an unknown command. */
-    public void recordInvalidRequest() {
+    /** Counts the error reply to an invalid request, an unknown command, or a command that is timed individually. */
+    public void recordErrorReply() {
         respCounters.add(RespCounterType.ERRORS, 1);
     }
 
