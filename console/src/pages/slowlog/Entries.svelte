@@ -56,7 +56,7 @@
       <span class="warn">The slow log is off.</span>
     {:else}
       <span class="muted">
-        The last {length.value} commands of the Redis protocol that took {duration(micros / 1000)} or more.
+        The last {length.value} commands that took {duration(micros / 1000)} or more.
       </span>
     {/if}
   </div>
