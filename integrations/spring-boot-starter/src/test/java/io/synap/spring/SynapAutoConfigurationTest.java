@@ -511,7 +511,8 @@ final class SynapAutoConfigurationTest {
                 reserved.close();
                 SynapServer late = SynapServer.start(SynapConfig.load(null, Map.of(), settings));
                 try (SynapClient operator = SynapClient.over(late.transport(), new ClientOptions())) {
-                    await().atMost(WAIT_MAX).until(() -> health(context).getStatus().equals(Status.UP));
+                    await().atMost(WAIT_MAX)
+                            .until(() -> health(context).getStatus().equals(Status.UP));
                     operator.queues().blocking().create("late");
                     operator.queues().blocking().publish("late", "message");
                     operator.rooms().blocking().create("late");

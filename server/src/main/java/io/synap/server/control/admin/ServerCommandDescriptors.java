@@ -344,8 +344,7 @@ public final class ServerCommandDescriptors {
             .returns(SUCCESS)
             .route(CommandRoute.put("/api/v1/config/{name}"))
             .auditedAsAdministrative("name");
-    static final CommandSpec SLOWLOG_LIST = ALL.admin(
-                    "slowlog.list", "Lists the slow commands, newest first.")
+    static final CommandSpec SLOWLOG_LIST = ALL.admin("slowlog.list", "Lists the slow commands, newest first.")
             .returns(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
             .route(CommandRoute.get("/api/v1/slowlog").paginating("entries", ListOrder.ID_DESCENDING));
     static final CommandSpec SLOWLOG_RESET = ALL.admin("slowlog.reset", "Empties the slow log.")

@@ -242,7 +242,8 @@ public final class MemberSessionClient {
      * @param owner the leader of another group; null if it is not known
      * @param expectedToken the token of the server that the follower takes for that leader
      */
-    public synchronized CompletableFuture<Long> confirmFence(@Nullable Server owner, String expectedToken, int ownGroup) {
+    public synchronized CompletableFuture<Long> confirmFence(
+            @Nullable Server owner, String expectedToken, int ownGroup) {
         return owner == null || !owner.token().equals(expectedToken) || leadingTerm == SessionHeartbeat.NOT_LEADING
                 ? noLeader()
                 : requestSessionTicket(owner, ownGroup).thenApply(ticket -> ticket.epoch);

@@ -68,13 +68,13 @@ final class HttpMemberSessions {
         HttpClientOptions options = new HttpClientOptions()
                 .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
-        this.client = HttpClientFactory.create(
-                context.owner(), options, new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX));
+        this.client =
+                HttpClientFactory.create(context.owner(), options, new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX));
         MemberSessionClient sessions = leadership.sessionClient();
         sessions.setHttpTransport(LeaderRouter.heartbeatTransportOn(
                 context, (leader, heartbeat) -> send(leader, HeaderNames.MEMBER_HEARTBEAT, heartbeat.text())));
-        sessions.setFenceTransport((leader, owner) ->
-                LeaderRouter.callOn(context, () -> send(leader, HeaderNames.MEMBER_FENCE, owner.group() + " " + owner.token())));
+        sessions.setFenceTransport((leader, owner) -> LeaderRouter.callOn(
+                context, () -> send(leader, HeaderNames.MEMBER_FENCE, owner.group() + " " + owner.token())));
     }
 
     /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */

@@ -44,7 +44,10 @@ final class ClientDiscoveryTest {
     static void start(@TempDir Path folder) throws IOException {
         cluster = new ThreeVoterCluster(
                 LongElectionTimeout::start,
-                folder, "cluster.advertised_host=" + HOST, "cluster.advertised_http_port=443", "server.event_loops=4");
+                folder,
+                "cluster.advertised_host=" + HOST,
+                "cluster.advertised_http_port=443",
+                "server.event_loops=4");
         assertThat(ask(cluster.leader(), "ACL SETUSER watcher on >a-long-password &+switch-master +@all -@dangerous"))
                 .isEqualTo("OK");
     }

@@ -262,7 +262,8 @@ class NamespaceRulesTest {
 
         var _ = send(key, "POST", "/stream/" + chat + "/publish", "{'data':1}").ok();
 
-        assertThat(BACKEND.calls.stream().skip(before)).noneMatch(each -> each.body().has("message"));
+        assertThat(BACKEND.calls.stream().skip(before))
+                .noneMatch(each -> each.body().has("message"));
         assertThat(send(key, "POST", "/stream/" + room("news." + user) + "/publish", "{'data':1}")
                         .text())
                 .contains("only backends publish");

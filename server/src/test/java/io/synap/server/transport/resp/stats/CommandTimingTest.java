@@ -154,9 +154,9 @@ class CommandTimingTest {
 
     @Test
     void slicedCommandWithManyKeysHasTheSameTimeInTheSlowLogAndTheMetrics() throws Exception {
-        client.call(Stream.concat(
-                        Stream.of("EXISTS"), IntStream.range(0, 150_000).mapToObj(i -> "k" + i))
-                .toArray(String[]::new));
+        client.call(
+                Stream.concat(Stream.of("EXISTS"), IntStream.range(0, 150_000).mapToObj(i -> "k" + i))
+                        .toArray(String[]::new));
 
         assertRecordedOnce("EXISTS", kv("exists"));
     }
@@ -215,7 +215,9 @@ class CommandTimingTest {
         }
 
         assertThat(kv("set").count()).isEqualTo(2000);
-        assertThat(kv("set").micros()).isPositive().isLessThanOrEqualTo(kv("other").micros());
+        assertThat(kv("set").micros())
+                .isPositive()
+                .isLessThanOrEqualTo(kv("other").micros());
         assertThat(slowLogMicros("KEYS")).hasSize(1);
     }
 
@@ -227,7 +229,9 @@ class CommandTimingTest {
             socket.ask("kv.keys", "{'pattern':'*absent'}");
         }
 
-        assertThat((double) onlySlowLogMicros("kv.keys")).isPositive().isLessThanOrEqualTo(kv("keys").micros());
+        assertThat((double) onlySlowLogMicros("kv.keys"))
+                .isPositive()
+                .isLessThanOrEqualTo(kv("keys").micros());
         assertThat(slowLogMicros("kv.get")).isEmpty();
     }
 
