@@ -9,9 +9,11 @@ import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -33,6 +35,7 @@ class CommandTimingTest {
     private static final String QUEUE = "queue_operation_duration_seconds";
 
     private final TestHttpClient http = new TestHttpClient();
+    private final Set<Thread> earlierThreads = Thread.getAllStackTraces().keySet();
     private TestServer server;
     private RespClient client;
     private RespClient other;
@@ -150,6 +153,15 @@ class CommandTimingTest {
         assertThat((List<?>) client.call("XRANGE", "s", "-", "+")).hasSize(5000);
 
         assertRecordedOnce("XRANGE", durations("stream_operation_duration_seconds", "operation=\"consume\""));
+    }
+
+    @Test
+    void slicedKeysAndStreamReadsIncludeAllTheirSlices() throws Exception {
+        client.call("EVAL", SET_SCRIPT, "0", "100000");
+        client.call("EVAL", "for i = 1, 50000 do redis.call('XADD', 's', '*', 'n', i) end", "0");
+
+        assertIncludesItsSlices("KEYS", "*absent");
+        assertIncludesItsSlices("XRANGE", "s", "-", "+");
     }
 
     @Test
@@ -282,6 +294,27 @@ class CommandTimingTest {
     /** SCRIPT KILL succeeds only after the script has yielded. */
     private void killScript() {
         Eventually.holds(() -> "OK".equals(other.call("SCRIPT", "KILL")));
+    }
+
+    /** The slices take most of the event loop's CPU time. Other load can only lengthen their recorded time. */
+    private void assertIncludesItsSlices(String... command) throws IOException {
+        // The first call loads classes.
+        client.call(command);
+        client.call("SLOWLOG", "RESET");
+        long cpuNanosBefore = eventLoopCpuNanos();
+        client.call(command);
+        long cpuMicros = (eventLoopCpuNanos() - cpuNanosBefore) / 1000;
+
+        assertThat(cpuMicros).isPositive();
+        assertThat(onlySlowLogMicros(command[0])).as(command[0]).isGreaterThanOrEqualTo(cpuMicros / 5);
+    }
+
+    private long eventLoopCpuNanos() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread ->
+                        !earlierThreads.contains(thread) && thread.getName().contains("eventloop"))
+                .mapToLong(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()))
+                .sum();
     }
 
     private void assertRecordedOnce(String command, Durations durations) throws IOException {
