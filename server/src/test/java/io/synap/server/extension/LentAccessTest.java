@@ -306,7 +306,7 @@ final class LentAccessTest {
                         ADMIN,
                         "POST projects/" + project + "/alerts/rules",
                         "{'id':'rule-" + word + "','type':'rate','threshold':0,'level':'error','interval_ms':1000,"
-                                + "'channels':['ops']}")
+                                + "'filters':{'search':'" + word + "'},'channels':['ops']}")
                 .ok();
         ask(ADMIN, "POST projects/" + project + "/logs", "['ERROR dismissal " + word + "']")
                 .ok();

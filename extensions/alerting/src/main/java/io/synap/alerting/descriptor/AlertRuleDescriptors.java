@@ -127,7 +127,12 @@ public final class AlertRuleDescriptors {
                     integer("last_evaluation_ms", "The time of its last evaluation."),
                     integer("evaluated_until_ms", "All lines that were received before this time are evaluated."),
                     LAST_ERROR));
-    private static final FieldSchema ALERT_CHANGE_TYPE = type(
+    private static final FieldSchema COUNTED_RECORDS_TYPE = type(
+            "CountedRecords",
+            integer("from_ms", "The earliest receipt time."),
+            integer("to_ms", "The exclusive end of the receipt times."),
+            array("stream_labels", STRING, "The labels of the alert that are stream labels instead of attributes."));
+    static final FieldSchema ALERT_CHANGE_TYPE = type(
             "AlertChange",
             STATUS,
             map("labels", STRING, "The labels that identify the alert's group."),
@@ -135,8 +140,14 @@ public final class AlertRuleDescriptors {
             SUMMARY,
             EXAMPLE,
             STARTED_MS,
-            SUPPRESSED);
-    static final FieldSchema ACTIVE_ALERT_TYPE = type("ActiveAlert", RULE, ALERT_SEVERITY, ALERT_CHANGE_TYPE);
+            SUPPRESSED,
+            optional(field("counted", COUNTED_RECORDS_TYPE, "The records that a rate or pattern rule has counted.")));
+    private static final FieldSchema ACTIVE_ALERT_TYPE = type(
+            "ActiveAlert",
+            RULE,
+            ALERT_SEVERITY,
+            ALERT_CHANGE_TYPE,
+            array("silenced_by", STRING, "The ids of the active silences that match the alert."));
     private static final Field ALERTS =
             array("alerts", ALERT_CHANGE_TYPE, "The alerts that have changed, or that would fire.");
     private static final FieldSchema NOTIFICATION_DATA_TYPE = type(

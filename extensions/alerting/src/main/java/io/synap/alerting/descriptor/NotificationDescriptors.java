@@ -91,8 +91,14 @@ public final class NotificationDescriptors {
                     string("last_error", "Why that attempt has failed.")));
     private static final FieldSchema ALERT_SILENCE_TYPE =
             type("AlertSilence", PROJECT, ID, MATCHERS, STARTS_MS, ENDS_MS, COMMENT, STATE);
-    private static final FieldSchema ALERT_EVENT_TYPE =
-            type("AlertEvent", ID, TIME_MS, AlertRuleDescriptors.ACTIVE_ALERT_TYPE, NOTIFICATION);
+    private static final FieldSchema ALERT_EVENT_TYPE = type(
+            "AlertEvent",
+            ID,
+            TIME_MS,
+            AlertRuleDescriptors.RULE,
+            AlertRuleDescriptors.ALERT_SEVERITY,
+            AlertRuleDescriptors.ALERT_CHANGE_TYPE,
+            NOTIFICATION);
     private static final FieldSchema DEAD_NOTIFICATION_TYPE = type(
             "DeadNotification",
             MESSAGE_ID,

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
@@ -41,6 +42,7 @@ final class AlertHistory {
             String example,
             long startedMs,
             @Nullable String suppressed,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CountedRecords counted,
             @Nullable String notification) {
         Row redacted(AlertRedaction redaction) {
             AlertMatch rest = new AlertMatch(new TreeMap<>(labels), value, summary, example).redacted(redaction, rule);
@@ -56,6 +58,7 @@ final class AlertHistory {
                     rest.example(),
                     startedMs,
                     suppressed,
+                    counted,
                     notification);
         }
     }
@@ -94,6 +97,7 @@ final class AlertHistory {
                     transition.example(),
                     transition.startedMs(),
                     transition.suppressed(),
+                    transition.counted(),
                     transition.suppressed() == null ? batch.id() : null);
             events.add(eventOf(row));
         }

@@ -1,10 +1,12 @@
 package io.synap.alerting.notification;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.synap.extension.text.TextTruncation;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A label group for which an alert condition holds. The summary and the example are each truncated to one short line.
@@ -13,11 +15,18 @@ import java.util.TreeMap;
  * @param labels the labels that identify the group
  * @param summary a sentence that explains why the condition holds
  * @param example a sample such as a log line; empty if there is none
+ * @param counted null unless the value is a count of log records
  */
-public record AlertMatch(SortedMap<String, String> labels, double value, String summary, String example) {
+public record AlertMatch(
+        SortedMap<String, String> labels,
+        double value,
+        String summary,
+        String example,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CountedRecords counted) {
     /** Four quotes, a colon and a comma. */
     private static final int JSON_BYTES_PER_LABEL = 6;
 
+    private static final String CUT_LABEL = "cut";
     private static final int VALUE_BYTES_MAX = 100;
     private static final int LABELS_BYTES_MAX = 300;
 
@@ -26,9 +35,18 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         example = TextTruncation.line(example);
     }
 
+    public AlertMatch(SortedMap<String, String> labels, double value, String summary, String example) {
+        this(labels, value, summary, example, null);
+    }
+
+    /** Whether a label only marks the other labels of its group as truncated or redacted. */
+    public static boolean isMarkerLabel(String name) {
+        return name.equals(CUT_LABEL) || name.equals(AlertRedaction.KEY_LABEL);
+    }
+
     AlertMatch redacted(AlertRedaction redaction, String rule) {
         return new AlertMatch(
-                redaction.labels(rule, labels), value, summaryWithoutLogText(labels.keySet(), summary), "");
+                redaction.labels(rule, labels), value, summaryWithoutLogText(labels.keySet(), summary), "", counted);
     }
 
     /**
@@ -60,7 +78,7 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
             }
         }
         if (!truncated.equals(labels)) {
-            truncated.put("cut", Integer.toHexString(labels.toString().hashCode()));
+            truncated.put(CUT_LABEL, Integer.toHexString(labels.toString().hashCode()));
         }
         return truncated;
     }

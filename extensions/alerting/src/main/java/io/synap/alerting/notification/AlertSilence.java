@@ -27,7 +27,9 @@ public record AlertSilence(
         return now >= endsMs ? "ended" : now < startsMs ? "pending" : "active";
     }
 
-    boolean matches(Map<String, String> labels) {
+    /** Whether this silence covers the alert of a rule's group. */
+    public boolean matches(AlertNotificationPolicy policy, AlertMatch match) {
+        Map<String, String> labels = policy.labelsWith(match.labels());
         return matchers.entrySet().stream()
                 .allMatch(matcher -> matcher.getValue().equals(labels.getOrDefault(matcher.getKey(), "")));
     }

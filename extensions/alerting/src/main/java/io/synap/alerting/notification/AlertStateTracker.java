@@ -62,7 +62,8 @@ public final class AlertStateTracker {
                     finding.summary(),
                     finding.example(),
                     startedMs,
-                    suppressed);
+                    suppressed,
+                    finding.counted());
         }
     }
 
@@ -136,8 +137,7 @@ public final class AlertStateTracker {
         if (isStillPending || isNotified) {
             return new Alert(previous.status(), match, previous.startedMs(), null, previous.notifiedMs());
         }
-        Map<String, String> labels = policy.labelsWith(match.labels());
-        String suppressed = silences.stream().anyMatch(silence -> silence.matches(labels))
+        String suppressed = silences.stream().anyMatch(silence -> silence.matches(policy, match))
                 ? SILENCE
                 : isInCooldown(policy, previous, nowMillis) ? COOLDOWN : null;
         return new Alert(

@@ -90,7 +90,14 @@ final class NotificationDeliveryCommands {
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
         AlertTransition transition = new AlertTransition(
-                AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
+                AlertStateTracker.FIRING,
+                new TreeMap<>(),
+                1,
+                "This is a test. No rule has fired.",
+                "",
+                now,
+                null,
+                null);
         AlertNotification example = AlertTransitionBatch.of(now, policy, List.of(transition), 0)
                 .notification()
                 .orElseThrow();

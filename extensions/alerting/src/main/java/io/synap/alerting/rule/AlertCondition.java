@@ -1,6 +1,8 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertMatch;
+import io.synap.alerting.notification.AlertNotificationPolicy;
+import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -11,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Evaluates an {@link AlertConditionSpec} and returns the label groups that match. Confined to one thread at a time,
@@ -34,6 +37,25 @@ interface AlertCondition {
             Set<Map<String, String>> firing,
             Predicate<Map<String, String>> isFiring,
             int groupsMax) {
+        /** Creates the inputs for a rule whose alerts are those of {@code status}. */
+        static EvaluationContext of(
+                AlertNotificationPolicy policy,
+                AlertRuleState.Status status,
+                long watermarkMillis,
+                long sinceMillis,
+                long ingestingSinceMillis,
+                int groupsMax) {
+            Set<Map<String, String>> firing = status.labelsWithStatus(AlertStateTracker.FIRING);
+            Set<String> firingKeys = firing.stream().map(policy::groupKey).collect(Collectors.toSet());
+            return new EvaluationContext(
+                    watermarkMillis,
+                    Math.max(status.untilMs(), sinceMillis),
+                    ingestingSinceMillis,
+                    firing,
+                    labels -> firingKeys.contains(policy.groupKey(labels)),
+                    groupsMax);
+        }
+
         /**
          * Whether a lack of lines may raise an alert: ingestion was uninterrupted since {@code fromMillis}, or the
          * alert already fires.
@@ -61,6 +83,12 @@ interface AlertCondition {
 
     /** Returns empty if the data source lags. The alerts then keep their state. */
     Optional<Outcome> evaluate(EvaluationContext context);
+
+    /**
+     * Returns for how long after an ingestion outage its lack of data can make a group stop matching. It is 0 if only
+     * new data ends a match.
+     */
+    long outageEffectMillis();
 
     /** Called after the state transitions of an evaluation were published to the channels. */
     default void onPublished(AlertTransitionBatch batch) {}

@@ -17,6 +17,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertMatch;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
@@ -152,6 +153,18 @@ record AlertConditionSpec(
 
     boolean matchesUnseenPatterns() {
         return type == AlertRuleType.PATTERN && patternId.isEmpty();
+    }
+
+    /** Whether a group can have these labels, which may be those of an alert from before an edit. */
+    boolean canHaveGroup(Map<String, String> labels) {
+        List<String> names = groupLabels();
+        return labels.keySet().containsAll(names)
+                && labels.keySet().stream().allMatch(name -> names.contains(name) || AlertMatch.isMarkerLabel(name));
+    }
+
+    /** The names of the labels of each group. */
+    List<String> groupLabels() {
+        return matchesUnseenPatterns() && groupBy.isEmpty() ? List.of(PATTERN_ID) : groupBy;
     }
 
     /** Whether the operator holds between this value and the threshold. */

@@ -6,19 +6,16 @@ import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransition;
 import io.synap.alerting.notification.AlertTransitionBatch;
-import io.synap.client.room.From;
 import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule's simulated alerts for its last window, without {@code for} and the cooldown. Immutable.
+ * The alerts of a rule's first evaluation if it were saved now, without {@code for} and the cooldown. Immutable.
  *
  * @param notification null if nothing would be sent
  * @param partial whether records were left out, because the time was up or the logs are not processed yet
@@ -37,26 +34,29 @@ record AlertDryRun(
         LogProjectRooms rooms = store.rooms(policy.project());
         AlertLogReader reader = new AlertLogReader(store, rooms);
         long watermarkMillis = reader.watermarkMillis();
-        AlertConditionSpec spec = rule.trigger();
+        AlertRuleState.Status status =
+                alertService.statuses(policy.project()).getOrDefault(rule.id(), AlertRuleState.Status.NONE);
         AlertCondition condition;
-        boolean isComplete = true;
-        if (spec.type().readsRecords()) {
-            // An absence rule discovers its groups in the preceding window.
-            boolean needsGroups =
-                    spec.type() == AlertRuleType.ABSENCE && !spec.groupBy().isEmpty();
-            long from = watermarkMillis - (needsGroups ? 2 : 1) * spec.windowMs();
-            LogCountAlertCondition countCondition = new LogCountAlertCondition(spec, from, List.of(), Object::toString);
+        AlertLogReader.Scan scan = new AlertLogReader.Scan(watermarkMillis, true);
+        if (rule.trigger().type().readsRecords()) {
+            LogCountAlertCondition countCondition =
+                    new LogCountAlertCondition(rule.trigger(), watermarkMillis, List.of(), policy::groupKey);
             PatternIdResolver patterns = new PatternIdResolver(rooms);
-            isComplete = reader.read(
-                    From.time(Instant.ofEpochMilli(from)),
+            scan = reader.read(
+                    reader.offsetAt(countCondition.startBackfill(status)),
                     event -> countCondition.add(event, patterns, groupsMax),
                     FilteredLogScan.Progress.within(TIMEOUT));
             condition = countCondition;
         } else {
             condition = alertService.createCondition(rule);
         }
-        Optional<AlertCondition.Outcome> result = condition.evaluate(new AlertCondition.EvaluationContext(
-                reader.watermarkMillis(), watermarkMillis, 0, Set.of(), _ -> false, groupsMax));
+        Optional<AlertCondition.Outcome> result = condition.evaluate(AlertCondition.EvaluationContext.of(
+                policy,
+                status,
+                scan.watermarkMillis(),
+                store.nowMillis(),
+                alertService.ingestingSinceMillis(policy.project()),
+                groupsMax));
         AlertCondition.Outcome outcome = result.orElse(new AlertCondition.Outcome(List.of(), 0));
         AlertNotificationPolicy immediatePolicy = new AlertNotificationPolicy(
                 policy.project(), policy.id(), policy.name(), policy.severity(), policy.labels(), List.of(), 0, 0);
@@ -75,6 +75,6 @@ record AlertDryRun(
                         .notification()
                         .orElse(null),
                 policy.channels(),
-                !isComplete || result.isEmpty());
+                !scan.isComplete() || result.isEmpty());
     }
 }

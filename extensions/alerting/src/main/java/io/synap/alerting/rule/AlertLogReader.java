@@ -1,8 +1,10 @@
 package io.synap.alerting.rule;
 
 import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.FilteredLogScan;
@@ -11,7 +13,7 @@ import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
-import java.util.Iterator;
+import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -35,6 +37,16 @@ final class AlertLogReader {
      */
     record Event(long offset, long receivedMillis, List<Found> records, List<Found> firstOfPatterns) {}
 
+    /**
+     * The result of a scan.
+     *
+     * @param watermarkMillis all lines received before this time are committed and were emitted
+     * @param isComplete false if the time budget has ended the scan
+     */
+    record Scan(long watermarkMillis, boolean isComplete) {}
+
+    private static final int PAGE_EVENTS = 200;
+
     private final LogProjectStore store;
     private final LogProjectRooms rooms;
     private final boolean isBacklogged;
@@ -43,22 +55,29 @@ final class AlertLogReader {
     private final @Nullable String oldestInputId;
 
     private final RoomInfo records;
-    private long watermarkMillis;
+    private final long nowMillis;
+    private final long watermarkMillis;
 
     AlertLogReader(LogProjectStore store, LogProjectRooms rooms) {
         this.store = store;
         this.rooms = rooms;
         // Read the input before the records, so that an event processed in between is not missed.
-        long now = store.nowMillis();
+        nowMillis = store.nowMillis();
         RoomEvent<byte[]> oldestInput = rooms.input().first(From.first()).orElse(null);
         oldestInputId = oldestInput != null ? oldestInput.streamId() : null;
-        watermarkMillis = oldestInput != null ? Math.min(now, LogProjectRooms.receivedMillis(oldestInput)) : now;
+        watermarkMillis =
+                oldestInput != null ? Math.min(nowMillis, LogProjectRooms.receivedMillis(oldestInput)) : nowMillis;
         isBacklogged = oldestInput != null
                 && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
         records = rooms.records().info();
     }
 
-    /** Returns the watermark: all lines received before it are committed and were emitted by {@link #read}. */
+    /** Returns the time at which the reader was created. */
+    long nowMillis() {
+        return nowMillis;
+    }
+
+    /** Returns the watermark: all lines received before it are committed. */
     long watermarkMillis() {
         return watermarkMillis;
     }
@@ -73,28 +92,48 @@ final class AlertLogReader {
         return records.firstOffset();
     }
 
-    long endOffset() {
-        return records.nextOffset();
+    /** Returns an offset before which no record was received at this time or later. */
+    long offsetAt(long millis) {
+        From from = From.streamId(Math.max(0, millis) + "-0");
+        return StorageCalls.find(ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(from))
+                .map(first -> first.map(RoomEvent::offset).orElse(records.nextOffset()))
+                .orElse(records.firstOffset());
     }
 
-    /** Emits at least one event, if any exists. Returns false if {@code progress} stopped the scan early. */
-    boolean read(From from, Consumer<Event> consumer, FilteredLogScan.Progress progress) {
-        LogRecordQuery query = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
-        Iterator<RoomEvent<byte[]>> events = rooms.records().events(from).iterator();
-        for (boolean isFirst = true; events.hasNext(); isFirst = false) {
-            RoomEvent<byte[]> event = events.next();
-            long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
-            if (event.offset() >= endOffset()
-                    || (oldestInputId != null && !StreamIds.isBefore(event.streamId(), oldestInputId))) {
-                break;
-            }
-            if (!isFirst && !progress.shouldContinue(0)) {
-                watermarkMillis = Math.min(watermarkMillis, received);
-                return false;
-            }
-            consumer.accept(decode(query, event, received));
+    /** Emits at least one event, if any exists. */
+    Scan read(long fromOffset, Consumer<Event> consumer, FilteredLogScan.Progress progress) {
+        Scan complete = new Scan(watermarkMillis, true);
+        if (fromOffset >= records.nextOffset()) {
+            return complete;
         }
-        return true;
+        LogRecordQuery query = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
+        long next = fromOffset;
+        for (List<RoomEvent<byte[]>> page = readPage(next); !page.isEmpty(); page = readPage(next)) {
+            for (RoomEvent<byte[]> event : page) {
+                long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
+                if (event.offset() >= records.nextOffset()
+                        || (oldestInputId != null && !StreamIds.isBefore(event.streamId(), oldestInputId))) {
+                    return complete;
+                }
+                if (next > fromOffset && !progress.shouldContinue(0)) {
+                    return new Scan(Math.min(watermarkMillis, received), false);
+                }
+                consumer.accept(decode(query, event, received));
+                next = event.offset() + 1;
+            }
+        }
+        return complete;
+    }
+
+    /** Skips corrupt history files, because one of them in a rule's window would stop all rules of the project. */
+    private List<RoomEvent<byte[]>> readPage(long offset) {
+        if (offset >= records.nextOffset()) {
+            return List.of();
+        }
+        ReadOptions options = ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS);
+        return StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().read(options).events())
+                .orElseGet(() -> rooms.records().firstReadable(offset).stream().toList());
     }
 
     private static Event decode(LogRecordQuery query, RoomEvent<byte[]> event, long receivedMillis) {

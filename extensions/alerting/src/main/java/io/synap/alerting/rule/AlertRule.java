@@ -22,8 +22,9 @@ import java.util.TreeMap;
  * @param origin the rule's identity and notification policy
  * @param trigger the rule's condition
  * @param sinceMs when the condition was last changed or the rule was enabled, or 0 for a rule that was never saved;
- *     earlier counts are discarded
- * @param firstOffset the end offset of the log records at {@code sinceMs}
+ *     the stored records of the window before it are counted again
+ * @param firstOffset the end offset of the log records at {@code sinceMs}; only a cluster member of the previous
+ *     release reads it, which would count from the oldest record without it
  */
 record AlertRule(
         AlertNotificationPolicy origin,

@@ -4,10 +4,13 @@ import static io.synap.alerting.descriptor.AlertRuleDescriptors.PATTERN_ID;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.TYPE;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
+import io.synap.alerting.notification.CountedRecords;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
@@ -63,7 +66,9 @@ final class AlertRuleCommands {
             String summary,
             String example,
             long startedMs,
-            @Nullable String suppressed) {}
+            @Nullable String suppressed,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CountedRecords counted,
+            List<String> silencedBy) {}
 
     private static final ListQuerySchema<RuleWithStatus> RULE_LIST_SCHEMA = ListQuerySchema.<RuleWithStatus>of(
                     "id", row -> row.rule().id())
@@ -194,9 +199,10 @@ final class AlertRuleCommands {
     }
 
     private ExtensionReply listActiveAlerts(ExtensionRequest request) {
+        List<AlertSilence> silences = AlertSilence.active(store, request.project());
         Stream<ActiveAlert> activeAlerts = rulesWithStatus(request.project())
-                .flatMap(row -> row.status().alerts().stream()
-                        .filter(alert -> !alert.status().equals(AlertStateTracker.RESOLVED))
+                .flatMap(row -> row.status()
+                        .activeAlerts()
                         .map(alert -> new ActiveAlert(
                                 row.rule().id(),
                                 row.rule().origin().severity(),
@@ -206,7 +212,12 @@ final class AlertRuleCommands {
                                 alert.finding().summary(),
                                 alert.finding().example(),
                                 alert.startedMs(),
-                                alert.suppressed())));
+                                alert.suppressed(),
+                                alert.finding().counted(),
+                                silences.stream()
+                                        .filter(silence -> silence.matches(row.rule().origin(), alert.finding()))
+                                        .map(AlertSilence::id)
+                                        .toList())));
         return ALERT_LIST_SCHEMA.query(request, activeAlerts, row -> row);
     }
 

@@ -1,6 +1,7 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
+import io.synap.alerting.notification.AlertMatch;
 import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
@@ -11,12 +12,12 @@ import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.oplog.Incarnations;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,12 @@ final class AlertRuleEvaluator {
     /** A rule reports an error if its data lags by more than this plus its interval. */
     private static final long LAG_MILLIS_MAX = 60_000;
 
+    /** After an ingestion outage, senders get at least this time to send the data that they have buffered. */
+    private static final long RECOVERY_MILLIS_MIN = 60_000;
+
+    /** Bounds for how long a restart delays the resolution of an alert with a long window. */
+    private static final long RECOVERY_MILLIS_MAX = 600_000;
+
     private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher dispatcher;
@@ -44,12 +51,18 @@ final class AlertRuleEvaluator {
 
     /**
      * The time at which the rule's condition took effect. It serves as the condition's version: when it changes,
-     * counting starts again.
+     * the stored records of the window are counted again.
      */
     private long conditionSinceMillis;
 
     private long intervalMillis;
     private long nextRecordOffset;
+
+    /**
+     * The rule's window during its backfill, and otherwise 0. The rule is not evaluated meanwhile, so no checkpoint has
+     * incomplete counts, and a restart repeats the backfill.
+     */
+    private long backfillWindowMillis;
 
     /** The window counters from the checkpoint, held until the condition is created. */
     private List<LogCountAlertCondition.Group> storedGroups = List.of();
@@ -97,22 +110,22 @@ final class AlertRuleEvaluator {
      *
      * @param rule the rule from the metadata store, or null if it was deleted
      */
-    void syncWithRule(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory) {
+    void syncWithRule(
+            @Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory, AlertLogReader reader) {
         // origin() is the rule's notification policy. A deleted rule keeps its last policy, to resolve its alerts.
         policy = rule == null ? policy : rule.origin();
         if (rule == null || !rule.enabled()) {
             condition = null;
             storedGroups = List.of();
+            backfillWindowMillis = 0;
             // A disabled or deleted rule needs one last evaluation if it still has alerts to resolve.
-            dueMillis = status.alertsWithStatus(AlertStateTracker.RESOLVED).count()
-                            == status.alerts().size()
-                    ? Long.MAX_VALUE
-                    : 0;
+            dueMillis = status.activeAlerts().findAny().isEmpty() ? Long.MAX_VALUE : 0;
             return;
         }
-        if (conditionSinceMillis != rule.sinceMs()) {
+        boolean isNewVersion = conditionSinceMillis != rule.sinceMs();
+        if (isNewVersion) {
             conditionSinceMillis = rule.sinceMs();
-            nextRecordOffset = rule.firstOffset();
+            backfillWindowMillis = 0;
             storedGroups = List.of();
             condition = null;
         }
@@ -125,6 +138,29 @@ final class AlertRuleEvaluator {
                     ? new LogCountAlertCondition(rule.trigger(), conditionSinceMillis, storedGroups, policy::groupKey)
                     : conditionFactory.apply(rule);
             storedGroups = List.of();
+        }
+        if (condition instanceof LogCountAlertCondition countCondition) {
+            countCondition.clampTo(reader.nowMillis());
+            if (isNewVersion) {
+                nextRecordOffset = reader.offsetAt(countCondition.startBackfill(status));
+                backfillWindowMillis = rule.trigger().windowMs();
+            }
+        }
+    }
+
+    /** Returns the window of a rule that still counts the records from before its edit, or else 0. */
+    long backfillWindowMillis() {
+        return backfillWindowMillis;
+    }
+
+    /** Called when the backfill has read the last stored record. Makes an evaluation and a checkpoint due. */
+    void tryFinishBackfill(long watermarkMillis) {
+        if (condition instanceof LogCountAlertCondition countCondition
+                && countCondition.tryFinishBackfill(watermarkMillis)) {
+            backfillWindowMillis = 0;
+            dueMillis = 0;
+            checkpointMillis = 0;
+            checkpointRecordOffset = -1;
         }
     }
 
@@ -145,7 +181,7 @@ final class AlertRuleEvaluator {
     /** Skips records that retention removed before they were read. The next evaluation reports the loss as an error. */
     void skipLostRecords(long firstOffset) {
         if (nextOffsetToConsume() < firstOffset) {
-            hasLostRecords |= !Incarnations.liesBetween(nextRecordOffset, firstOffset);
+            hasLostRecords |= backfillWindowMillis == 0 && !Incarnations.liesBetween(nextRecordOffset, firstOffset);
             nextRecordOffset = firstOffset;
         }
     }
@@ -169,25 +205,23 @@ final class AlertRuleEvaluator {
             long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
-        if (condition instanceof LogCountAlertCondition countCondition) {
-            countCondition.clampTo(now);
-        }
         AlertRuleState.Status previous = status;
-        AlertCondition.EvaluationContext context = context(watermarkMillis, ingestingSinceMillis, groupsMax);
+        AlertCondition.EvaluationContext context = AlertCondition.EvaluationContext.of(
+                policy, status, watermarkMillis, conditionSinceMillis, ingestingSinceMillis, groupsMax);
         String error = hasLostRecords ? "the retention has removed records before the rule has read them" : "";
         hasLostRecords = false;
         Optional<AlertCondition.Outcome> outcome = Optional.empty();
         try {
-            outcome = condition == null
-                    ? Optional.of(new AlertCondition.Outcome(List.of(), 0))
-                    : condition.evaluate(context);
+            outcome = evaluateCondition(context);
         } catch (RuntimeException e) {
             error = TextTruncation.line(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
         if (outcome.isEmpty()
                 && error.isEmpty()
                 && now - context.previousWatermarkMillis() > intervalMillis + LAG_MILLIS_MAX) {
-            error = "the rule is not evaluated, because the worker or the index is behind";
+            error = backfillWindowMillis > 0
+                    ? "the rule is not evaluated, because it is still counting the records of its window"
+                    : "the rule is not evaluated, because the worker or the index is behind";
         }
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
@@ -199,8 +233,9 @@ final class AlertRuleEvaluator {
         long omitted = outcome.get().omitted();
         List<AlertStateTracker.Alert> alerts =
                 previous.alerts().stream().map(alert -> alert.clampedTo(now)).toList();
+        List<AlertMatch> matches = withAlertsFromBeforeOutage(outcome.get().matches(), alerts, context);
         AlertStateTracker.Step step =
-                AlertStateTracker.step(policy, alerts, outcome.get().matches(), silences, watermarkMillis, groupsMax);
+                AlertStateTracker.step(policy, alerts, matches, silences, watermarkMillis, groupsMax);
         status = new AlertRuleState.Status(step.alerts(), now, watermarkMillis, error, omitted);
         // Without transitions, checkpoint only if the pending alerts changed, or periodically. A rule that reads log
         // records skips the periodic checkpoint if it has read none.
@@ -220,16 +255,35 @@ final class AlertRuleEvaluator {
         }
     }
 
-    private AlertCondition.EvaluationContext context(long watermarkMillis, long ingestingSinceMillis, int groupsMax) {
-        Set<Map<String, String>> firing = status.labelsWithStatus(AlertStateTracker.FIRING);
-        Set<String> firingKeys = firing.stream().map(policy::groupKey).collect(Collectors.toSet());
-        return new AlertCondition.EvaluationContext(
-                watermarkMillis,
-                Math.max(status.untilMs(), conditionSinceMillis),
-                ingestingSinceMillis,
-                firing,
-                labels -> firingKeys.contains(policy.groupKey(labels)),
-                groupsMax);
+    private Optional<AlertCondition.Outcome> evaluateCondition(AlertCondition.EvaluationContext context) {
+        if (condition == null) {
+            return Optional.of(new AlertCondition.Outcome(List.of(), 0));
+        }
+        return backfillWindowMillis > 0 ? Optional.empty() : condition.evaluate(context);
+    }
+
+    /**
+     * Adds the last match of each alert that fired before an ingestion outage, while the outage can be the reason that
+     * its group does not match.
+     */
+    private List<AlertMatch> withAlertsFromBeforeOutage(
+            List<AlertMatch> matches, List<AlertStateTracker.Alert> alerts, AlertCondition.EvaluationContext context) {
+        long effectMillis = condition == null ? 0 : condition.outageEffectMillis();
+        long uptimeMillis = context.watermarkMillis() - context.ingestingSinceMillis();
+        if (effectMillis == 0 || uptimeMillis >= Math.clamp(effectMillis, RECOVERY_MILLIS_MIN, RECOVERY_MILLIS_MAX)) {
+            return matches;
+        }
+        Set<String> matchedKeys =
+                matches.stream().map(match -> policy.groupKey(match.labels())).collect(Collectors.toSet());
+        Stream<AlertMatch> unmatched = alerts.stream()
+                .filter(alert -> alert.status().equals(AlertStateTracker.FIRING)
+                        && alert.startedMs() < context.ingestingSinceMillis())
+                .map(AlertStateTracker.Alert::finding)
+                .filter(match -> !matchedKeys.contains(policy.groupKey(match.labels())));
+        // The group limit does not include the overflow group.
+        return Stream.concat(matches.stream(), unmatched)
+                .limit(Math.max(matches.size(), context.groupsMax() + 1))
+                .toList();
     }
 
     /**

@@ -55,6 +55,11 @@ record AlertRuleState(
             return alerts.stream().filter(alert -> alert.status().equals(status));
         }
 
+        /** The alerts that are pending or firing. */
+        Stream<AlertStateTracker.Alert> activeAlerts() {
+            return alerts.stream().filter(alert -> !alert.status().equals(AlertStateTracker.RESOLVED));
+        }
+
         Set<Map<String, String>> labelsWithStatus(String status) {
             return alertsWithStatus(status)
                     .map(alert -> alert.finding().labels())

@@ -13,7 +13,10 @@ import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.analysis.anomaly.LiveIncidentMonitor;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.index.LogSearchIndex;
+import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectMetadataStore;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +63,9 @@ public final class AlertService implements ExtensionService {
     private final ServerMetricSource serverMetrics;
     private final NotificationDispatcher dispatcher;
     private final Map<String, ProjectAlertEvaluator> evaluators = new ConcurrentHashMap<>();
+
+    /** When this server last started to accept writes. */
+    private volatile long startedMillis;
 
     // Guarded by this.
     private boolean started;
@@ -113,6 +119,7 @@ public final class AlertService implements ExtensionService {
     @Override
     public void start() {
         synchronized (this) {
+            startedMillis = store.nowMillis();
             started = true;
         }
         dispatcher.start();
@@ -208,10 +215,34 @@ public final class AlertService implements ExtensionService {
             var _ = executor.scheduleWithFixedDelay(
                     this::wakeChannels, WAKE_CHANNELS_SECONDS, WAKE_CHANNELS_SECONDS, TimeUnit.SECONDS);
         }
-        ProjectAlertEvaluator evaluator = evaluators.computeIfAbsent(
-                project, id -> new ProjectAlertEvaluator(store, counters, dispatcher, this::createCondition, id));
+        ProjectAlertEvaluator evaluator =
+                evaluators.computeIfAbsent(project, id -> createEvaluator(id, ProjectAlertEvaluator.TIME_SLICE));
         evaluator.markDue();
         submitIfDue(evaluator);
+    }
+
+    ProjectAlertEvaluator createEvaluator(String project, Duration scanTimeMax) {
+        return new ProjectAlertEvaluator(
+                store,
+                counters,
+                dispatcher,
+                this::createCondition,
+                project,
+                ingestingSinceMillis(project),
+                scanTimeMax);
+    }
+
+    /** Returns the time since which a project has accepted lines without an interruption. */
+    long ingestingSinceMillis(String project) {
+        ProjectAlertEvaluator evaluator = evaluators.get(project);
+        if (evaluator != null) {
+            return evaluator.ingestingSinceMillis();
+        }
+        long createdMillis = store.metadata()
+                .findCached(ProjectMetadataStore.PROJECTS, project, "")
+                .map(LogProjectDefinition::createdMillis)
+                .orElse(0L);
+        return Math.max(startedMillis, createdMillis);
     }
 
     private synchronized void submitIfDue(ProjectAlertEvaluator evaluator) {

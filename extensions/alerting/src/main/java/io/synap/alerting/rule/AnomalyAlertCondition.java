@@ -66,6 +66,11 @@ final class AnomalyAlertCondition implements AlertCondition {
                 now - window.toMillis());
     }
 
+    @Override
+    public long outageEffectMillis() {
+        return spec.windowMs();
+    }
+
     private Optional<Outcome> toOutcome(
             LiveIncidentMonitor.Result result, EvaluationContext context, long windowStartMillis) {
         Map<Map<String, String>, AnomalyFinding> findingsByLabels = new LinkedHashMap<>();

@@ -3,6 +3,7 @@ package io.synap.alerting.rule;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.synap.alerting.notification.AlertMatch;
 import io.synap.alerting.notification.AlertRedaction;
+import io.synap.alerting.notification.CountedRecords;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -21,18 +22,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates pattern, rate and absence rules with a sliding window counter per label group. Each record is counted once,
- * by ingestion time, so late lines are not missed. Confined to one thread at a time.
+ * by ingestion time, so late lines are not missed. A new condition first counts the stored records of its window, which
+ * is its <em>backfill</em>. Confined to one thread at a time.
  */
 final class LogCountAlertCondition implements AlertCondition {
     /** The labels of the catch-all group for records beyond the group limit. */
     private static final SortedMap<String, String> OVERFLOW =
             Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("overflow", "true")));
+
+    /** The labels that are fields of a record. Any other label is an attribute, or else a stream label. */
+    private static final Map<String, Function<Found, String>> FIELD_LABELS = Map.ofEntries(
+            Map.entry(AlertConditionSpec.PATTERN_ID, Found::patternId),
+            Map.entry("source", Found::source),
+            Map.entry("level", record -> record.entry().level().text()),
+            Map.entry("logger", record -> record.entry().logger()));
 
     private static final int BUCKETS = 20;
     private static final int FILES_MAX = 4;
@@ -52,6 +64,12 @@ final class LogCountAlertCondition implements AlertCondition {
 
         /** The highest window count since the last evaluation. */
         private long peak;
+
+        /** The receipt time of the record that has completed the {@link #peak}. */
+        private long peakMs;
+
+        /** The names of the labels that a record has had as a stream label. */
+        private SortedSet<String> streamLabels = new TreeSet<>();
 
         /** The first uploaded files that have records in the group. */
         private Set<String> files = new HashSet<>();
@@ -108,7 +126,16 @@ final class LogCountAlertCondition implements AlertCondition {
     /** The labels of the groups that a hard delete has redacted, by group key. */
     private final Map<String, Map<String, String>> redactedLabels = new HashMap<>();
 
-    /** The time at which the condition took effect. An absence is measured from this time at the earliest. */
+    /**
+     * During the backfill, the keys of the groups that had an alert before the edit. Each has a place within the group
+     * limit, so that the overflow group does not replace its alert.
+     */
+    private final Set<String> alertKeys = new HashSet<>();
+
+    /** The number of {@link #alertKeys} that have no group yet. */
+    private int reservedGroups;
+
+    /** The time at which the condition took effect. */
     private long sinceMillis;
 
     /** @param groupKey identifies a stored group, whether or not its labels are redacted */
@@ -121,9 +148,7 @@ final class LogCountAlertCondition implements AlertCondition {
         this.spec = spec;
         this.sinceMillis = sinceMillis;
         filter = spec.filter();
-        groupBy = spec.matchesUnseenPatterns() && spec.groupBy().isEmpty()
-                ? List.of(AlertConditionSpec.PATTERN_ID)
-                : spec.groupBy();
+        groupBy = spec.groupLabels();
         bucketMillis = Math.ceilDiv(spec.windowMs(), BUCKETS);
         for (Group group : stored) {
             groups.put(group.labels, group);
@@ -131,6 +156,52 @@ final class LogCountAlertCondition implements AlertCondition {
                 redactedLabels.put(groupKey.apply(group.labels), group.labels);
             }
         }
+    }
+
+    /**
+     * Prepares a condition without counts for its backfill.
+     *
+     * @param previous the status of the rule before its edit
+     * @return the receipt time from which the stored records must be added
+     */
+    long startBackfill(AlertRuleState.Status previous) {
+        previous.activeAlerts()
+                .map(alert -> alert.finding().labels())
+                .filter(labels -> !labels.isEmpty() && spec.canHaveGroup(labels))
+                .forEach(labels -> alertKeys.add(groupKey.apply(labels)));
+        reservedGroups = alertKeys.size();
+        return needsEarlierRecords()
+                ? Math.min(countedFromMillis(), sinceMillis - spec.windowMs() - GROUP_EXPIRY_MILLIS)
+                : countedFromMillis();
+    }
+
+    /** Ends the backfill after the last stored record, unless records from before the edit are still unprocessed. */
+    boolean tryFinishBackfill(long watermarkMillis) {
+        if (watermarkMillis < sinceMillis) {
+            return false;
+        }
+        alertKeys.clear();
+        reservedGroups = 0;
+        return true;
+    }
+
+    /** Whether an absence alert from before the edit needs the last record of its group, which can be a day old. */
+    private boolean needsEarlierRecords() {
+        return spec.type() == AlertRuleType.ABSENCE && !alertKeys.isEmpty();
+    }
+
+    /** Returns the receipt time before which records raise no alert. */
+    private long countedFromMillis() {
+        if (spec.type() != AlertRuleType.ABSENCE) {
+            return windowStartMillis(sinceMillis);
+        }
+        // An absence rule discovers its groups in the preceding window.
+        return sinceMillis - (groupBy.isEmpty() ? 1 : 2) * spec.windowMs();
+    }
+
+    /** Returns the start of the oldest bucket that counts at this time. */
+    private long windowStartMillis(long millis) {
+        return (millis / bucketMillis - BUCKETS) * bucketMillis;
     }
 
     /** Returns the live groups, which later records mutate. */
@@ -145,11 +216,18 @@ final class LogCountAlertCondition implements AlertCondition {
     }
 
     void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
+        boolean isEarlier = event.receivedMillis() < countedFromMillis();
+        if (isEarlier && !needsEarlierRecords()) {
+            return;
+        }
         // firstOfPatterns() returns only the records that introduced a previously unseen pattern.
         for (Found record : spec.matchesUnseenPatterns() ? event.firstOfPatterns() : event.records()) {
             if (filter.test(record)
                     && (spec.patternId().isEmpty() || patterns.areSame(record.patternId(), spec.patternId()))) {
-                countRecord(record, event.receivedMillis(), groupOf(record, groupsMax));
+                SortedMap<String, String> labels = labelsOf(record);
+                if (!isEarlier || hadAlert(AlertMatch.truncateLabels(labels))) {
+                    countRecord(record, event.receivedMillis(), groupOf(labels, groupsMax));
+                }
             }
         }
     }
@@ -159,12 +237,22 @@ final class LogCountAlertCondition implements AlertCondition {
             group.example = TextTruncation.line(record.entry().body());
         }
         group.addSource(record.source());
+        for (String name : groupBy) {
+            if (fieldOrAttribute(record, name) == null
+                    && !group.labels.getOrDefault(name, "").isEmpty()) {
+                group.streamLabels.add(name);
+            }
+        }
         int elapsedBuckets = elapsedBuckets(group, millis);
         System.arraycopy(group.counts, 0, group.counts, elapsedBuckets, group.counts.length - elapsedBuckets);
         Arrays.fill(group.counts, 0, elapsedBuckets, 0);
         group.counts[0]++;
         group.lastMs = Math.max(group.lastMs, millis);
-        group.peak = Math.max(group.peak, countInWindow(group, group.lastMs));
+        long count = countInWindow(group, group.lastMs);
+        if (count > group.peak) {
+            group.peak = count;
+            group.peakMs = group.lastMs;
+        }
     }
 
     /** Returns the number of buckets since the group's last record. */
@@ -180,17 +268,24 @@ final class LogCountAlertCondition implements AlertCondition {
         return sum;
     }
 
-    private Group groupOf(Found record, int groupsMax) {
-        SortedMap<String, String> labels = new TreeMap<>();
-        groupBy.forEach(name -> labels.put(name, label(record, name)));
+    private boolean hadAlert(Map<String, String> labels) {
+        return !alertKeys.isEmpty() && alertKeys.contains(groupKey.apply(labels));
+    }
+
+    private Group groupOf(SortedMap<String, String> labels, int groupsMax) {
         Group group = groups.get(labels);
         if (group != null) {
             return group;
         }
         SortedMap<String, String> truncatedLabels = AlertMatch.truncateLabels(labels);
         restoreLabels(truncatedLabels);
+        boolean exists = groups.containsKey(truncatedLabels);
+        boolean isReserved = !exists && hadAlert(truncatedLabels);
+        if (isReserved) {
+            reservedGroups--;
+        }
         SortedMap<String, String> key =
-                groups.size() < groupsMax || groups.containsKey(truncatedLabels) ? truncatedLabels : OVERFLOW;
+                exists || isReserved || groups.size() + reservedGroups < groupsMax ? truncatedLabels : OVERFLOW;
         return groups.computeIfAbsent(key, absent -> {
             Group created = new Group();
             created.labels = key;
@@ -209,17 +304,23 @@ final class LogCountAlertCondition implements AlertCondition {
         }
     }
 
-    private static String label(Found record, String name) {
-        return switch (name) {
-            case AlertConditionSpec.PATTERN_ID -> record.patternId();
-            case "source" -> record.source();
-            case "level" -> record.entry().level().text();
-            case "logger" -> record.entry().logger();
-            default -> {
-                String attribute = record.entry().fields().get(name);
-                yield attribute != null ? attribute : record.labels().getOrDefault(name, "");
-            }
-        };
+    private SortedMap<String, String> labelsOf(Found record) {
+        SortedMap<String, String> labels = new TreeMap<>();
+        for (String name : groupBy) {
+            String value = fieldOrAttribute(record, name);
+            labels.put(name, value != null ? value : record.labels().getOrDefault(name, ""));
+        }
+        return labels;
+    }
+
+    private static @Nullable String fieldOrAttribute(Found record, String name) {
+        Function<Found, String> field = FIELD_LABELS.get(name);
+        return field != null ? field.apply(record) : record.entry().fields().get(name);
+    }
+
+    @Override
+    public long outageEffectMillis() {
+        return spec.type() == AlertRuleType.ABSENCE ? 0 : spec.windowMs();
     }
 
     @Override
@@ -242,12 +343,19 @@ final class LogCountAlertCondition implements AlertCondition {
         String thresholdNote =
                 spec.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.formatNumber(spec.threshold()) : "";
         for (Group group : groups.values()) {
-            long count = Math.max(group.peak, countInWindow(group, context.watermarkMillis()));
+            long currentCount = countInWindow(group, context.watermarkMillis());
+            long count = Math.max(group.peak, currentCount);
+            long countedAtMillis =
+                    count > currentCount ? group.peakMs : Math.max(group.lastMs, context.watermarkMillis());
             group.peak = 0;
             if (count > spec.threshold()) {
                 String summary = count + " " + noun + (count == 1 ? "" : "s") + " in "
                         + AlertCondition.formatDuration(spec.windowMs());
-                matches.add(toMatch(group, count, summary + thresholdNote, context));
+                CountedRecords counted = new CountedRecords(
+                        windowStartMillis(countedAtMillis),
+                        Math.min(countedAtMillis, group.lastMs) + 1,
+                        List.copyOf(group.streamLabels));
+                matches.add(toMatch(group, count, summary + thresholdNote, counted, context));
             }
         }
         groups.values().removeIf(group -> countInWindow(group, context.watermarkMillis()) == 0);
@@ -260,20 +368,22 @@ final class LogCountAlertCondition implements AlertCondition {
         List<AlertMatch> matches = new ArrayList<>();
         // If no record has matched, an unlabelled placeholder group lets the absence alert fire.
         for (Group group : groups.isEmpty() ? List.of(new Group()) : groups.values()) {
-            long lastSeenMillis = Math.max(group.lastMs, sinceMillis);
+            long lastSeenMillis = groups.isEmpty() ? countedFromMillis() : group.lastMs;
             // An absence does not raise an alert if an ingestion outage could have caused it.
             if (lastSeenMillis <= from && context.isAbsenceReliable(group.labels, from)) {
                 String summary = "no record since " + Instant.ofEpochSecond(lastSeenMillis / 1000);
-                matches.add(toMatch(group, (context.watermarkMillis() - lastSeenMillis) / 1000, summary, context));
+                long seconds = (context.watermarkMillis() - lastSeenMillis) / 1000;
+                matches.add(toMatch(group, seconds, summary, /* counted= */ null, context));
             }
         }
         return matches;
     }
 
-    private static AlertMatch toMatch(Group group, long value, String summary, EvaluationContext context) {
+    private static AlertMatch toMatch(
+            Group group, long value, String summary, @Nullable CountedRecords counted, EvaluationContext context) {
         String overflowNote = group.labels.equals(OVERFLOW)
                 ? ", for all groups above the limit of " + context.groupsMax() + " together"
                 : "";
-        return new AlertMatch(group.labels, (double) value, summary + overflowNote, group.example);
+        return new AlertMatch(group.labels, (double) value, summary + overflowNote, group.example, counted);
     }
 }

@@ -125,6 +125,11 @@ final class LogQlAlertCondition implements AlertCondition {
         return Optional.of(Outcome.limited(matches, context));
     }
 
+    @Override
+    public long outageEffectMillis() {
+        return canFireOnMissingLines ? 0 : lookbackMillis + spec.delayMs();
+    }
+
     /** Returns query steps that cover the time since the last evaluation, so that a burst in between is detected. */
     private QueryTimeSteps steps(long endMillis, long spanMillis) {
         long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));

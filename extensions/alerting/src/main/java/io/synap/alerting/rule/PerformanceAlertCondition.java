@@ -20,6 +20,9 @@ final class PerformanceAlertCondition implements AlertCondition {
 
     private static final Pattern CUSTOM = Pattern.compile("custom\\.[a-z][a-z0-9_]{0,63}");
 
+    /** A restart or failover resets the samples and the custom metrics. Clients get this time to record them again. */
+    private static final long WARM_UP_MILLIS = 300_000;
+
     private final ServerMetricSource metricSource;
     private final AlertConditionSpec spec;
     /** Whether the thresholds come from the server configuration instead of the rule. */
@@ -52,6 +55,11 @@ final class PerformanceAlertCondition implements AlertCondition {
                         new AlertMatch(AlertMatch.truncateLabels(metric.labels()), metric.value(), summary(metric), ""))
                 .toList();
         return Optional.of(Outcome.limited(matches, context));
+    }
+
+    @Override
+    public long outageEffectMillis() {
+        return WARM_UP_MILLIS;
     }
 
     private boolean isMatch(Metric metric) {

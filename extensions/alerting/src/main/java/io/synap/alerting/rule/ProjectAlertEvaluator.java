@@ -3,34 +3,38 @@ package io.synap.alerting.rule;
 import io.synap.alerting.notification.AlertCounters;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.NotificationDispatcher;
-import io.synap.client.room.From;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates one project's alert rules in time slices, reading each record once for all rules. Thread-safe; one slice
+ * Evaluates one project's alert rules in time slices, reading each new record once for all rules. The backfill of a new
+ * or edited rule is a separate scan, so that it does not hold back the watermark of the others. Thread-safe; one slice
  * runs at a time.
  */
 final class ProjectAlertEvaluator {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectAlertEvaluator.class);
 
-    /** The time budget of the read phase and of the evaluation phase, before yielding to other projects. */
-    private static final Duration TIME_SLICE = Duration.ofMillis(200);
+    /** The time budget of each phase of a slice, before yielding to other projects. */
+    static final Duration TIME_SLICE = Duration.ofMillis(200);
 
     private static final long SLICE_INTERVAL_MILLIS_MAX = 10_000;
 
@@ -45,6 +49,7 @@ final class ProjectAlertEvaluator {
     private final NotificationDispatcher dispatcher;
     private final Function<AlertRule, AlertCondition> conditionFactory;
     private final LogProjectRooms rooms;
+    private final Duration scanTimeMax;
     private final AtomicLong dueMillis = new AtomicLong();
     private final Map<String, AlertRuleEvaluator> evaluators = new ConcurrentHashMap<>();
 
@@ -56,25 +61,33 @@ final class ProjectAlertEvaluator {
 
     // Guarded by this.
     private final PatternIdResolver patterns;
+
+    /** The start of the last slice, or 0 if it has failed or found no project. */
     private long lastSliceMillis;
 
     /**
-     * The start of uninterrupted ingestion. A reload, a pause or a large backlog resets it, so that lines missing for
-     * those reasons raise no alert.
+     * The start of uninterrupted ingestion. A failed slice, a pause or a large backlog resets it, so that lines missing
+     * for those reasons neither raise nor resolve an alert.
      */
-    private long ingestingSinceMillis;
+    private volatile long ingestingSinceMillis;
 
     /**
      * Creates an evaluator.
      *
      * @param conditionFactory creates the conditions that do not consume log records
+     * @param scanTimeMax the time budget of a slice for the new records, and again for the backfills
      */
     ProjectAlertEvaluator(
             LogProjectStore store,
             AlertCounters counters,
             NotificationDispatcher dispatcher,
             Function<AlertRule, AlertCondition> conditionFactory,
-            String project) {
+            String project,
+            long ingestingSinceMillis,
+            Duration scanTimeMax) {
+        this.ingestingSinceMillis = ingestingSinceMillis;
+        this.scanTimeMax = scanTimeMax;
+        lastSliceMillis = store.nowMillis();
         this.counters = counters;
         this.store = store;
         this.dispatcher = dispatcher;
@@ -103,6 +116,10 @@ final class ProjectAlertEvaluator {
         return loaded ? Optional.of(statuses) : Optional.empty();
     }
 
+    long ingestingSinceMillis() {
+        return ingestingSinceMillis;
+    }
+
     /** Returns the error of the last time slice, or an empty string. */
     String error() {
         return error;
@@ -116,13 +133,15 @@ final class ProjectAlertEvaluator {
     synchronized void runTimeSlice(int groupsMax) {
         long now = store.nowMillis();
         dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
+        if (Math.abs(now - lastSliceMillis) >= PAUSE_THRESHOLD_MILLIS || now < ingestingSinceMillis) {
+            ingestingSinceMillis = now;
+        }
+        lastSliceMillis = 0;
         try {
             if (!closed && store.metadata().isPresent(rooms.project())) {
-                ingestingSinceMillis =
-                        loaded && Math.abs(now - lastSliceMillis) < PAUSE_THRESHOLD_MILLIS ? ingestingSinceMillis : now;
-                lastSliceMillis = now;
                 // Taking the minimum preserves a concurrent markDue().
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
+                lastSliceMillis = now;
             } else {
                 unload();
             }
@@ -164,31 +183,34 @@ final class ProjectAlertEvaluator {
 
     /** Consumes new records, evaluates the due rules, and returns when the next slice is due. */
     private long evaluate(long now, int projectGroupsMax) {
-        Map<String, AlertRule> rules = syncRules();
+        Map<String, AlertRule> rules = loadRules();
         int groupsMax = AlertService.ruleGroupsMax(projectGroupsMax, rules.size());
         AlertLogReader reader = new AlertLogReader(store, rooms);
         ingestingSinceMillis = reader.isBacklogged() ? now : ingestingSinceMillis;
+        evaluators.forEach((id, evaluator) -> evaluator.syncWithRule(rules.get(id), conditionFactory, reader));
         evaluators.values().forEach(evaluator -> evaluator.skipLostRecords(reader.firstOffset()));
-        long offset = evaluators.values().stream()
-                .mapToLong(AlertRuleEvaluator::nextOffsetToConsume)
-                .min()
-                .orElse(Long.MAX_VALUE);
-        boolean hasReadAll = offset >= reader.endOffset()
-                || reader.read(
-                        From.offset(offset),
-                        event -> evaluators
-                                .values()
-                                .forEach(evaluator -> evaluator.countBatch(event, patterns, groupsMax)),
-                        FilteredLogScan.Progress.within(TIME_SLICE));
+        SortedMap<Long, List<AlertRuleEvaluator>> byBackfillWindow = evaluators.values().stream()
+                .collect(Collectors.groupingBy(
+                        AlertRuleEvaluator::backfillWindowMillis, TreeMap::new, Collectors.toList()));
+        AlertLogReader.Scan scan = countRecords(
+                reader,
+                byBackfillWindow.getOrDefault(0L, List.of()),
+                groupsMax,
+                FilteredLogScan.Progress.within(scanTimeMax));
+        boolean hasBackfilled =
+                backfill(reader, byBackfillWindow.tailMap(1L).values(), groupsMax, scan.watermarkMillis());
 
         List<AlertSilence> silences = AlertSilence.active(store, rooms.project());
         FilteredLogScan.Progress timeBudget = FilteredLogScan.Progress.within(TIME_SLICE);
         evaluators.values().stream()
                 .filter(evaluator -> evaluator.dueMillis(now) <= now)
+                // After a restart, the scan starts at the oldest checkpoint. No rule is evaluated in its own past.
+                .filter(evaluator -> scan.isComplete()
+                        || scan.watermarkMillis() >= evaluator.status().untilMs())
                 .sorted(Comparator.comparingLong(evaluator -> evaluator.dueMillis(now)))
                 .takeWhile(evaluator -> !closed && timeBudget.shouldContinue(0))
                 .forEach(evaluator -> evaluator.evaluateAndPublish(
-                        reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
+                        scan.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
         for (Map.Entry<String, AlertRuleEvaluator> entry :
                 Map.copyOf(evaluators).entrySet()) {
             if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
@@ -198,7 +220,7 @@ final class ProjectAlertEvaluator {
             }
         }
         long end = store.nowMillis();
-        return hasReadAll
+        return scan.isComplete() && hasBackfilled
                 ? evaluators.values().stream()
                         .mapToLong(evaluator -> evaluator.dueMillis(end))
                         .min()
@@ -206,8 +228,37 @@ final class ProjectAlertEvaluator {
                 : now;
     }
 
-    /** Synchronizes the evaluators with the metadata store and returns the rules by id. */
-    private Map<String, AlertRule> syncRules() {
+    /**
+     * Continues the backfills, and returns false if records remain.
+     *
+     * @param byWindow the rules that share a scan; the shortest window is first, so that it waits for no long one
+     */
+    private boolean backfill(
+            AlertLogReader reader, Collection<List<AlertRuleEvaluator>> byWindow, int groupsMax, long watermarkMillis) {
+        FilteredLogScan.Progress timeBudget = FilteredLogScan.Progress.within(scanTimeMax);
+        for (List<AlertRuleEvaluator> rules : byWindow) {
+            if (!countRecords(reader, rules, groupsMax, timeBudget).isComplete()) {
+                return false;
+            }
+            rules.forEach(evaluator -> evaluator.tryFinishBackfill(watermarkMillis));
+        }
+        return true;
+    }
+
+    private AlertLogReader.Scan countRecords(
+            AlertLogReader reader, List<AlertRuleEvaluator> rules, int groupsMax, FilteredLogScan.Progress timeBudget) {
+        long offset = rules.stream()
+                .mapToLong(AlertRuleEvaluator::nextOffsetToConsume)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        return reader.read(
+                offset,
+                event -> rules.forEach(evaluator -> evaluator.countBatch(event, patterns, groupsMax)),
+                timeBudget);
+    }
+
+    /** Returns the stored rules by id, and creates an evaluator for each checkpoint and rule that has none. */
+    private Map<String, AlertRule> loadRules() {
         if (!loaded) {
             AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
                 AlertRuleEvaluator evaluator = new AlertRuleEvaluator(store, counters, dispatcher, state.origin());
@@ -222,7 +273,6 @@ final class ProjectAlertEvaluator {
             evaluators.computeIfAbsent(
                     rule.id(), id -> new AlertRuleEvaluator(store, counters, dispatcher, rule.origin()));
         }
-        evaluators.forEach((id, evaluator) -> evaluator.syncWithRule(rules.get(id), conditionFactory));
         return rules;
     }
 

@@ -88,7 +88,7 @@ final class RequestAlertCondition implements AlertCondition {
         }
         long now = store.nowMillis();
         // Such a rule can fire on too few requests, so it uses only complete minutes and does not catch up.
-        if (spec.metric().equals("count") && !spec.operator().startsWith("gt")) {
+        if (canFireOnLowTraffic()) {
             return Optional.of(Outcome.limited(
                     findLowTrafficGroups(context, floorToMinute(now)).values(), context));
         }
@@ -123,6 +123,15 @@ final class RequestAlertCondition implements AlertCondition {
             outcome.matches().forEach(match -> currentOutage.reportedGroups().add(match.labels()));
         }
         return Optional.of(outcome);
+    }
+
+    private boolean canFireOnLowTraffic() {
+        return spec.metric().equals("count") && !spec.operator().startsWith("gt");
+    }
+
+    @Override
+    public long outageEffectMillis() {
+        return canFireOnLowTraffic() ? 0 : spec.windowMs();
     }
 
     private static long floorToMinute(long millis) {
@@ -174,7 +183,7 @@ final class RequestAlertCondition implements AlertCondition {
                 .keySet()
                 .forEach(labels -> groups.putIfAbsent(labels, RequestStatistics.NONE));
         context.firing().stream()
-                .filter(labels -> labels.keySet().containsAll(spec.groupBy()))
+                .filter(spec::canHaveGroup)
                 .forEach(labels -> groups.putIfAbsent(new TreeMap<>(labels), RequestStatistics.NONE));
         if (spec.groupBy().isEmpty()) {
             groups.putIfAbsent(new TreeMap<>(), RequestStatistics.NONE);

@@ -64,7 +64,7 @@ class SentryReporterTest {
 
     private void alerts(int count, String status, @Nullable String suppressed) {
         AlertTransition transition = new AlertTransition(
-                status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed);
+                status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed, null);
         AlertNotificationPolicy rule =
                 new AlertNotificationPolicy("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
         sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, transition), 0)

@@ -49,11 +49,11 @@ public final class AlertFixture implements AutoCloseable {
         }
     }
 
-    LogServerFixture.Answer post(String below, String json) {
+    public LogServerFixture.Answer post(String below, String json) {
         return SERVER.post(path + below, json.replace('\'', '"'));
     }
 
-    LogServerFixture.Answer put(String below, String json) {
+    public LogServerFixture.Answer put(String below, String json) {
         return SERVER.send("PUT", path + below, json.replace('\'', '"'));
     }
 
@@ -69,7 +69,7 @@ public final class AlertFixture implements AutoCloseable {
     }
 
     /** Returns when the lines are committed. */
-    void send(String... lines) {
+    public void send(String... lines) {
         awaitClock();
         SERVER.post("/api/v1/projects/" + id + "/logs", String.join("\n", lines))
                 .ok();

@@ -117,6 +117,7 @@ class AlertRulesTest {
     @Test
     void patternRuleFiresOnlyForNewPatternsAtOrAboveItsLevel() {
         project.send("level=error msg=\"order 1 has failed\"");
+        CLOCK.advance(Duration.ofMinutes(6));
         project.rule("'type':'pattern','level':'error'");
         project.send(
                 "level=error msg=\"order 2 has failed\"", "level=info msg=started", "level=fatal msg=\"disk is full\"");
@@ -131,6 +132,7 @@ class AlertRulesTest {
         project.send("the cache is cold", "no route to the bank today");
         String patterns = "/api/v1/projects/" + project.id + "/patterns";
         List<String> ids = SERVER.get(patterns + "?order_by=template").ok().findValuesAsText("id");
+        CLOCK.advance(Duration.ofMinutes(6));
         project.rule("'type':'pattern','pattern_id':'" + ids.getLast() + "'");
         project.send("no route to the bank today");
         project.pass(10);
@@ -242,8 +244,8 @@ class AlertRulesTest {
     @Tag("ci")
     void missingLogsAlertFiresAfterClockWasSetBack() {
         CLOCK.advance(Duration.ofHours(1));
-        project.rule("'type':'absence','window_ms':20000");
         project.send("alive");
+        project.rule("'type':'absence','window_ms':20000");
         project.pass(10);
         CLOCK.advance(Duration.ofHours(-1));
         project.pass(40);
@@ -302,6 +304,8 @@ class AlertRulesTest {
             }
             project.evaluate();
         }
+        // Each step was a pause, after which an alert resolves only with a minute of uptime.
+        project.pass(70);
 
         assertThat(project.told()).containsExactly("firing status web", "resolved status web");
     }
@@ -336,12 +340,10 @@ class AlertRulesTest {
         project.put("/rules/r", "{'enabled':false}").ok();
         project.send(error("a"));
         project.evaluate();
-        project.put("/rules/r", "{'enabled':true}").ok();
-        project.pass(10);
         assertThat(project.told()).containsExactly("firing", "resolved");
 
-        project.send(error("a"));
-        project.pass(10);
+        project.put("/rules/r", "{'enabled':true}").ok();
+        project.evaluate();
         SERVER.delete(project.path + "/rules/r").ok();
         project.evaluate();
         assertThat(project.told()).containsExactly("firing", "resolved", "firing", "resolved");

@@ -150,7 +150,8 @@ final class DeletedFileAlertsTest {
     }
 
     private byte[] notification(Instant time, String example) {
-        List<AlertTransition> alerts = List.of(new AlertTransition("firing", new TreeMap<>(), 1, "", example, 0, null));
+        List<AlertTransition> alerts =
+                List.of(new AlertTransition("firing", new TreeMap<>(), 1, "", example, 0, null, null));
         return SnakeCaseJson.write(new AlertNotification(
                 "n",
                 "alert.firing",

@@ -107,6 +107,36 @@ class RequestAlertsTest {
     }
 
     @Test
+    void lowCountAlertOfAGroupResolvesWhenItsRuleIsNoLongerGrouped() {
+        project.rule("'type':'requests','metric':'count','operator':'lt','threshold':1,'window_ms':60000,"
+                + "'group_by':['endpoint']");
+        traffic.send(1, "/a", 200, 1);
+        project.pass(130);
+        traffic.send(1, "/b", 200, 1);
+        project.pass(60);
+        assertThat(project.told()).containsExactly("firing /a");
+
+        project.put("/rules/r", "{'group_by':[]}").ok();
+        project.evaluate();
+
+        assertThat(project.told()).containsExactly("firing /a", "resolved /a");
+    }
+
+    @Test
+    void downtimeDoesNotResolveAnErrorRateAlertBeforeServicesCanResend() {
+        project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000");
+        traffic.send(1, "/a", 500, 1);
+        project.pass(10);
+
+        project.pause(Duration.ofHours(1));
+        project.pass(50);
+        assertThat(project.told()).containsExactly("firing");
+
+        project.pass(30);
+        assertThat(project.told()).containsExactly("firing", "resolved");
+    }
+
+    @Test
     void lowTrafficAlertDoesNotFireJustBecausePerMinuteStatisticsHaveExpired() {
         traffic.at(40 * ApiTrafficFixture.MINUTE);
         traffic.send(1, "/a", 200, 1);

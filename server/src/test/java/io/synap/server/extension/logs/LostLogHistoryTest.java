@@ -54,6 +54,7 @@ class LostLogHistoryTest {
             fill(first, "indexed");
             fill(first, "remined");
             fill(first, "uploaded");
+            fill(first, "alerted");
             purgedFile = fill(first, "purged");
             // Without it, recovery would write the files again.
             first.server().persistence().snapshots().requestSnapshot().join();
@@ -105,6 +106,17 @@ class LostLogHistoryTest {
         var ended = rooms.awaitCheckpoint(each -> each.remineOffset() < 0, WAIT);
         assertThat(ended.remineOffset()).isNegative();
         assertThat(ended.problems()).containsKey(IngestProblem.FAILED.text());
+    }
+
+    @Test
+    void newAlertRuleCountsTheRecordsAfterMissingSegmentFiles() {
+        SearchFixture project = ingest("alerted", "afterwards");
+        String rule = """
+                {"id":"r","type":"rate","threshold":0,"interval_ms":1000,"filters":{"search":"afterwards"}}""";
+
+        server.post(project.path("/alerts/rules"), rule).ok();
+
+        Eventually.untilAskingRarely(() -> project.ask("/alerts").text().contains("1 record in 5 min"));
     }
 
     @Test
