@@ -11,6 +11,8 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   const lines = [17, 18, 19].map((order) => `level=error msg="payment of order ${order} failed"`);
   const send = (source: string, body: unknown[]) =>
     api.http('POST', `${PROJECTS}/payments/logs`, { query: { source }, body });
+  // Rules count by receipt time, so the link must also find a line with an old timestamp.
+  lines[2] = `time=2020-01-01T00:00:00Z ${lines[2]}`;
   await createProject('payments');
   await send('web', lines);
   await expect.poll(async () => (await records('payments')).length).toBe(3);
@@ -39,7 +41,6 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
     /more than 2 records in 10m, error and above, by source ?ops/,
   );
 
-  await send('web', lines);
   await button(page, 'Active and past').click();
   const firing = page.getByRole('table', { name: 'Alerts' });
   await shows(firing, /errors.*firing.*source: web; 3 records/);
@@ -47,7 +48,8 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await button(firing, 'Details').click();
   await checkView(page);
   await act(page, 'Silence', 'Silence', { Comment: MARKUP });
-  await page.getByRole('link', { name: 'Search around that time' }).click();
+  await shows(firing, /firing\s*silenced/);
+  await page.getByRole('link', { name: 'Show the counted lines' }).click();
   await shows(page.getByRole('group', { name: 'Filters' }), 'source: web');
   await shows(page.getByRole('table', { name: 'Records' }), 'order 19 failed');
 

@@ -12,7 +12,7 @@
   import AddSilence from './AddSilence.svelte';
   import Status from './Status.svelte';
   import { labelsText } from './text';
-  import { alertsOf, type Alert, type Rule } from './types';
+  import { alertsOf, type Alert, type Labels, type Rule } from './types';
 
   /** Only the history has an id and a time. */
   type Row = Alert & { rule: string; severity: string; id?: string; time_ms?: number; notification?: string | null };
@@ -35,18 +35,33 @@
     buttons,
   ];
 
-  /** A label that is no field can be an attribute or a stream label, so the search leaves it out. */
-  function records({ rule, labels, started_ms, time_ms, status }: Row): string {
+  /** No filter selects a stream label. Without `counted`, a label that is no field may be one. */
+  function labelFilters({ labels, counted }: Row): Labels {
+    const filters: Labels = {};
+    for (const [name, value] of Object.entries(labels)) {
+      const isField = ['source', 'level', 'logger', 'pattern_id'].includes(name);
+      const isAttribute = counted && !counted.stream_labels.includes(name);
+      if (!isField && !isAttribute) continue;
+      const field = isField ? name : `attributes.${name}`;
+      if (value === '') filters[`${field}__isnull`] = 'true';
+      else filters[field] = value;
+    }
+    return filters;
+  }
+
+  function records(row: Row): string {
+    const { rule, labels, started_ms, time_ms, status, counted } = row;
     const { type, level, filters, pattern_id, window_ms = 300_000 } = rulesById.get(rule) ?? {};
     const [from, to] = [started_ms - 2 * window_ms, status === 'resolved' ? time_ms : undefined];
     if (type === 'requests') return link('api', { ...filters, ...labels, project, ...rangeParameters({ from, to }) });
+    // Truncated or redacted labels, and those of the overflow group, are not the values of records.
+    const hasExactLabels = !('cut' in labels || 'deleted_group' in labels || 'overflow' in labels);
     return searchLink(project, {
-      ...filters,
       level__gte: level === 'unknown' ? undefined : level,
-      pattern_id: labels.pattern_id ?? pattern_id,
-      ...Object.fromEntries(Object.entries(labels).filter(([name]) => ['source', 'level', 'logger'].includes(name))),
-      from,
-      to,
+      ...filters,
+      pattern_id,
+      ...(hasExactLabels && labelFilters(row)),
+      ...(counted ? { received_ms__gte: counted.from_ms, received_ms__lt: counted.to_ms } : { from, to }),
     });
   }
 
@@ -56,18 +71,29 @@
       { name: 'Group', value: labelsText(row.labels) },
       { name: 'Example', value: row.example },
       { name: 'Since', value: second(row.started_ms) },
+      { name: 'Silenced by', value: row.silenced_by?.join(', ') ?? '' },
       { name: 'Suppressed by', value: row.suppressed ?? '' },
       { name: 'Notification', value: row.notification ?? '' },
       rulesById.get(row.rule)?.type === 'performance'
         ? { name: 'Metrics', value: 'Performance', href: link('performance') }
-        : { name: 'Records', value: 'Search around that time', href: records(row) },
+        : {
+            name: 'Records',
+            value: row.counted ? 'Show the counted lines' : 'Search around that time',
+            href: records(row),
+          },
     ].filter(({ value }) => value);
   }
 </script>
 
 {#snippet status(row: Row)}
   <Status status={row.status} />
-  {#if row.suppressed}<span class="badge muted">{row.suppressed}</span>{:else}<Severity severity={row.severity} />{/if}
+  {#if row.silenced_by?.length}
+    <span class="badge muted">silenced</span>
+  {:else if row.suppressed}
+    <span class="badge muted">{row.suppressed}</span>
+  {:else}
+    <Severity severity={row.severity} />
+  {/if}
 {/snippet}
 {#snippet details(row: Row)}<button onclick={() => (shown = row)}>Details</button>{/snippet}
 {#snippet actions(row: Row)}

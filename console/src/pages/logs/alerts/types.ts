@@ -10,6 +10,10 @@ export interface Alert {
   example: string;
   started_ms: number;
   suppressed: string | null;
+  /** The receipt times of the records that a rate or pattern rule has counted. */
+  counted?: { from_ms: number; to_ms: number; stream_labels: string[] };
+  /** Only an active alert has it. */
+  silenced_by?: string[];
 }
 
 /** It has only the settings that its type takes. */
