@@ -49,8 +49,16 @@
     return filters;
   }
 
+  /** A search needs the rule as it was when it counted, and no filter selects the first records of unseen patterns. */
+  function searchableCount({ rule: id, time_ms = Infinity, counted }: Row): Row['counted'] {
+    const rule = rulesById.get(id);
+    if (!rule || time_ms < rule.updated_ms) return undefined;
+    return rule.type === 'pattern' && !rule.pattern_id ? undefined : counted;
+  }
+
   function records(row: Row): string {
-    const { rule, labels, started_ms, time_ms, status, counted } = row;
+    const { rule, labels, started_ms, time_ms, status } = row;
+    const counted = searchableCount(row);
     const { type, level, filters, pattern_id, window_ms = 300_000 } = rulesById.get(rule) ?? {};
     const [from, to] = [started_ms - 2 * window_ms, status === 'resolved' ? time_ms : undefined];
     if (type === 'requests') return link('api', { ...filters, ...labels, project, ...rangeParameters({ from, to }) });
@@ -78,7 +86,7 @@
         ? { name: 'Metrics', value: 'Performance', href: link('performance') }
         : {
             name: 'Records',
-            value: row.counted ? 'Show the counted lines' : 'Search around that time',
+            value: searchableCount(row) ? 'Show the counted lines' : 'Search around that time',
             href: records(row),
           },
     ].filter(({ value }) => value);

@@ -41,6 +41,7 @@ export interface Rule {
   min_count?: number;
   state: string;
   groups_omitted: number;
+  updated_ms: number;
   last_evaluation_ms?: number;
   last_error?: string;
 }
