@@ -93,6 +93,29 @@ final class AlertBackfillTest {
     }
 
     @Test
+    void searchForTheLastRecordOfAnAbsentGroupDoesNotDelayAShorterBackfill() {
+        project.post("/rules", "{'id':'quiet','type':'absence','window_ms':5000,'group_by':['level']}")
+                .ok();
+        evaluator.runWhileDue(GROUPS_MAX);
+        sendErrorsInSeparateEvents(6);
+        evaluator.runWhileDue(GROUPS_MAX);
+        CLOCK.advance(Duration.ofSeconds(30));
+        project.send("level=fatal msg=stopped");
+        CLOCK.advance(Duration.ofSeconds(1));
+        evaluator.runWhileDue(GROUPS_MAX);
+        assertThat(summaries("quiet")).hasSize(1);
+
+        project.put("/rules/quiet", "{'level':'error'}").ok();
+        project.post("/rules", "{'id':'short','type':'rate','threshold':0,'window_ms':20000}")
+                .ok();
+        for (int slice = 0; slice < 3; slice++) {
+            evaluator.runTimeSlice(GROUPS_MAX);
+        }
+
+        assertThat(summaries("short")).hasSize(1);
+    }
+
+    @Test
     void newLeaderDoesNotEvaluateARuleInItsPastWhileAnotherOneCatchesUp() {
         project.post("/rules", "{'id':'errors','threshold':100," + ERRORS + "}").ok();
         project.post("/rules", "{'id':'quiet','type':'absence','window_ms':20000}")

@@ -162,6 +162,15 @@ record AlertConditionSpec(
                 && labels.keySet().stream().allMatch(name -> names.contains(name) || AlertMatch.isMarkerLabel(name));
     }
 
+    /** Whether both conditions put the same records into the same groups. */
+    boolean hasSameGroupsAs(AlertConditionSpec other) {
+        return type == other.type
+                && patternId.equals(other.patternId)
+                && level.equals(other.level)
+                && filters.equals(other.filters)
+                && groupBy.equals(other.groupBy);
+    }
+
     /** The names of the labels of each group. */
     List<String> groupLabels() {
         return matchesUnseenPatterns() && groupBy.isEmpty() ? List.of(PATTERN_ID) : groupBy;

@@ -43,8 +43,9 @@ record AlertDryRun(
                     new LogCountAlertCondition(rule.trigger(), watermarkMillis, List.of(), policy::groupKey);
             PatternIdResolver patterns = new PatternIdResolver(rooms);
             scan = reader.read(
-                    reader.offsetAt(countCondition.startBackfill(status)),
+                    countCondition.startBackfill(status, () -> AlertRuleState.read(store, policy), reader),
                     event -> countCondition.add(event, patterns, groupsMax),
+                    /* onSkip= */ _ -> {},
                     FilteredLogScan.Progress.within(TIMEOUT));
             condition = countCondition;
         } else {

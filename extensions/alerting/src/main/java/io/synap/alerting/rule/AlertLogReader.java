@@ -15,8 +15,10 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +94,14 @@ final class AlertLogReader {
         return records.firstOffset();
     }
 
+    /** Returns the receipt time of the oldest readable record, or {@code Long.MAX_VALUE} if there is none. */
+    long firstReceivedMillis() {
+        return rooms.records()
+                .firstReadable(records.firstOffset())
+                .map(LogProjectRooms::receivedMillis)
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns an offset before which no record was received at this time or later. */
     long offsetAt(long millis) {
         From from = From.streamId(Math.max(0, millis) + "-0");
@@ -100,15 +110,19 @@ final class AlertLogReader {
                 .orElse(records.firstOffset());
     }
 
-    /** Emits at least one event, if any exists. */
-    Scan read(long fromOffset, Consumer<Event> consumer, FilteredLogScan.Progress progress) {
+    /**
+     * Emits at least one event, if any exists.
+     *
+     * @param onSkip receives the offset at which the scan continues after unreadable history files
+     */
+    Scan read(long fromOffset, Consumer<Event> consumer, LongConsumer onSkip, FilteredLogScan.Progress progress) {
         Scan complete = new Scan(watermarkMillis, true);
         if (fromOffset >= records.nextOffset()) {
             return complete;
         }
         LogRecordQuery query = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
         long next = fromOffset;
-        for (List<RoomEvent<byte[]>> page = readPage(next); !page.isEmpty(); page = readPage(next)) {
+        for (List<RoomEvent<byte[]>> page = readPage(next, onSkip); !page.isEmpty(); page = readPage(next, onSkip)) {
             for (RoomEvent<byte[]> event : page) {
                 long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
                 if (event.offset() >= records.nextOffset()
@@ -126,14 +140,28 @@ final class AlertLogReader {
     }
 
     /** Skips corrupt history files, because one of them in a rule's window would stop all rules of the project. */
-    private List<RoomEvent<byte[]>> readPage(long offset) {
+    private List<RoomEvent<byte[]>> readPage(long offset, LongConsumer onSkip) {
         if (offset >= records.nextOffset()) {
             return List.of();
         }
         ReadOptions options = ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS);
         return StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().read(options).events())
-                .orElseGet(() -> rooms.records().firstReadable(offset).stream().toList());
+                .orElseGet(() -> skipUnreadable(offset, onSkip));
+    }
+
+    private List<RoomEvent<byte[]>> skipUnreadable(long offset, LongConsumer onSkip) {
+        Optional<RoomEvent<byte[]>> readable = rooms.records().firstReadable(offset);
+        long next = readable.map(RoomEvent::offset).orElse(records.nextOffset());
+        if (next > offset) {
+            LOG.warn(
+                    "the alert rules of {} skip the offsets {} to {}, because their history files are unreadable",
+                    rooms.project(),
+                    offset,
+                    next - 1);
+            onSkip.accept(next);
+        }
+        return readable.stream().toList();
     }
 
     private static Event decode(LogRecordQuery query, RoomEvent<byte[]> event, long receivedMillis) {

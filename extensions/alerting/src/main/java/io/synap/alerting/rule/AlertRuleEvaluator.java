@@ -55,14 +55,15 @@ final class AlertRuleEvaluator {
      */
     private long conditionSinceMillis;
 
+    private @Nullable AlertConditionSpec trigger;
     private long intervalMillis;
     private long nextRecordOffset;
 
     /**
-     * The rule's window during its backfill, and otherwise 0. The rule is not evaluated meanwhile, so no checkpoint has
+     * The time span of the rule's backfill, or 0 after it. The rule is not evaluated meanwhile, so no checkpoint has
      * incomplete counts, and a restart repeats the backfill.
      */
-    private long backfillWindowMillis;
+    private long backfillSpanMillis;
 
     /** The window counters from the checkpoint, held until the condition is created. */
     private List<LogCountAlertCondition.Group> storedGroups = List.of();
@@ -94,6 +95,7 @@ final class AlertRuleEvaluator {
     /** Resumes from a checkpoint and publishes its pending outbox. */
     void restoreAndPublishOutbox(AlertRuleState state, long tableOffset) {
         conditionSinceMillis = state.sinceMs();
+        trigger = state.trigger();
         nextRecordOffset = state.offset();
         storedGroups = state.groups();
         status = state.status();
@@ -117,7 +119,7 @@ final class AlertRuleEvaluator {
         if (rule == null || !rule.enabled()) {
             condition = null;
             storedGroups = List.of();
-            backfillWindowMillis = 0;
+            backfillSpanMillis = 0;
             // A disabled or deleted rule needs one last evaluation if it still has alerts to resolve.
             dueMillis = status.activeAlerts().findAny().isEmpty() ? Long.MAX_VALUE : 0;
             return;
@@ -125,13 +127,14 @@ final class AlertRuleEvaluator {
         boolean isNewVersion = conditionSinceMillis != rule.sinceMs();
         if (isNewVersion) {
             conditionSinceMillis = rule.sinceMs();
-            backfillWindowMillis = 0;
+            backfillSpanMillis = 0;
             storedGroups = List.of();
             condition = null;
         }
         if (condition == null || intervalMillis != rule.intervalMs()) {
             dueMillis = 0;
         }
+        trigger = rule.trigger();
         intervalMillis = rule.intervalMs();
         if (condition == null) {
             condition = rule.trigger().type().readsRecords()
@@ -142,22 +145,22 @@ final class AlertRuleEvaluator {
         if (condition instanceof LogCountAlertCondition countCondition) {
             countCondition.clampTo(reader.nowMillis());
             if (isNewVersion) {
-                nextRecordOffset = reader.offsetAt(countCondition.startBackfill(status));
-                backfillWindowMillis = rule.trigger().windowMs();
+                nextRecordOffset = countCondition.startBackfill(status, () -> AlertRuleState.read(store, policy), reader);
+                backfillSpanMillis = countCondition.backfillSpanMillis();
             }
         }
     }
 
-    /** Returns the window of a rule that still counts the records from before its edit, or else 0. */
-    long backfillWindowMillis() {
-        return backfillWindowMillis;
+    /** Returns the scanned time span of a rule that still counts the records from before its edit, or else 0. */
+    long backfillSpanMillis() {
+        return backfillSpanMillis;
     }
 
     /** Called when the backfill has read the last stored record. Makes an evaluation and a checkpoint due. */
     void tryFinishBackfill(long watermarkMillis) {
         if (condition instanceof LogCountAlertCondition countCondition
                 && countCondition.tryFinishBackfill(watermarkMillis)) {
-            backfillWindowMillis = 0;
+            backfillSpanMillis = 0;
             dueMillis = 0;
             checkpointMillis = 0;
             checkpointRecordOffset = -1;
@@ -178,10 +181,10 @@ final class AlertRuleEvaluator {
         return condition instanceof LogCountAlertCondition ? nextRecordOffset : Long.MAX_VALUE;
     }
 
-    /** Skips records that retention removed before they were read. The next evaluation reports the loss as an error. */
+    /** Skips records that are removed or unreadable. The next evaluation reports the loss as an error. */
     void skipLostRecords(long firstOffset) {
         if (nextOffsetToConsume() < firstOffset) {
-            hasLostRecords |= backfillWindowMillis == 0 && !Incarnations.liesBetween(nextRecordOffset, firstOffset);
+            hasLostRecords |= backfillSpanMillis == 0 && !Incarnations.liesBetween(nextRecordOffset, firstOffset);
             nextRecordOffset = firstOffset;
         }
     }
@@ -199,16 +202,21 @@ final class AlertRuleEvaluator {
      *
      * @param watermarkMillis all records received before this time have been processed
      * @param ingestingSinceMillis the start of uninterrupted ingestion; a lack of records before it proves nothing
+     * @param runningSinceMillis the end of the last outage; unlike {@code ingestingSinceMillis}, it ignores a backlog
      * @param groupsMax the maximum number of label groups to track
      */
     void evaluateAndPublish(
-            long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
+            long watermarkMillis,
+            long ingestingSinceMillis,
+            long runningSinceMillis,
+            int groupsMax,
+            List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
         AlertRuleState.Status previous = status;
         AlertCondition.EvaluationContext context = AlertCondition.EvaluationContext.of(
                 policy, status, watermarkMillis, conditionSinceMillis, ingestingSinceMillis, groupsMax);
-        String error = hasLostRecords ? "the retention has removed records before the rule has read them" : "";
+        String error = hasLostRecords ? "the rule has skipped records that are unreadable or removed by retention" : "";
         hasLostRecords = false;
         Optional<AlertCondition.Outcome> outcome = Optional.empty();
         try {
@@ -219,7 +227,7 @@ final class AlertRuleEvaluator {
         if (outcome.isEmpty()
                 && error.isEmpty()
                 && now - context.previousWatermarkMillis() > intervalMillis + LAG_MILLIS_MAX) {
-            error = backfillWindowMillis > 0
+            error = backfillSpanMillis > 0
                     ? "the rule is not evaluated, because it is still counting the records of its window"
                     : "the rule is not evaluated, because the worker or the index is behind";
         }
@@ -233,7 +241,7 @@ final class AlertRuleEvaluator {
         long omitted = outcome.get().omitted();
         List<AlertStateTracker.Alert> alerts =
                 previous.alerts().stream().map(alert -> alert.clampedTo(now)).toList();
-        List<AlertMatch> matches = withAlertsFromBeforeOutage(outcome.get().matches(), alerts, context);
+        List<AlertMatch> matches = withAlertsFromBeforeOutage(outcome.get().matches(), alerts, context, runningSinceMillis);
         AlertStateTracker.Step step =
                 AlertStateTracker.step(policy, alerts, matches, silences, watermarkMillis, groupsMax);
         status = new AlertRuleState.Status(step.alerts(), now, watermarkMillis, error, omitted);
@@ -259,7 +267,7 @@ final class AlertRuleEvaluator {
         if (condition == null) {
             return Optional.of(new AlertCondition.Outcome(List.of(), 0));
         }
-        return backfillWindowMillis > 0 ? Optional.empty() : condition.evaluate(context);
+        return backfillSpanMillis > 0 ? Optional.empty() : condition.evaluate(context);
     }
 
     /**
@@ -267,9 +275,12 @@ final class AlertRuleEvaluator {
      * its group does not match.
      */
     private List<AlertMatch> withAlertsFromBeforeOutage(
-            List<AlertMatch> matches, List<AlertStateTracker.Alert> alerts, AlertCondition.EvaluationContext context) {
+            List<AlertMatch> matches,
+            List<AlertStateTracker.Alert> alerts,
+            AlertCondition.EvaluationContext context,
+            long runningSinceMillis) {
         long effectMillis = condition == null ? 0 : condition.outageEffectMillis();
-        long uptimeMillis = context.watermarkMillis() - context.ingestingSinceMillis();
+        long uptimeMillis = context.watermarkMillis() - runningSinceMillis;
         if (effectMillis == 0 || uptimeMillis >= Math.clamp(effectMillis, RECOVERY_MILLIS_MIN, RECOVERY_MILLIS_MAX)) {
             return matches;
         }
@@ -277,7 +288,7 @@ final class AlertRuleEvaluator {
                 matches.stream().map(match -> policy.groupKey(match.labels())).collect(Collectors.toSet());
         Stream<AlertMatch> unmatched = alerts.stream()
                 .filter(alert -> alert.status().equals(AlertStateTracker.FIRING)
-                        && alert.startedMs() < context.ingestingSinceMillis())
+                        && alert.startedMs() < runningSinceMillis)
                 .map(AlertStateTracker.Alert::finding)
                 .filter(match -> !matchedKeys.contains(policy.groupKey(match.labels())));
         // The group limit does not include the overflow group.
@@ -294,7 +305,7 @@ final class AlertRuleEvaluator {
         List<LogCountAlertCondition.Group> groups =
                 condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;
         AlertRuleState state =
-                new AlertRuleState(policy, conditionSinceMillis, nextRecordOffset, groups, status, outbox);
+                new AlertRuleState(policy, conditionSinceMillis, trigger, nextRecordOffset, groups, status, outbox);
         checkpointTableOffset =
                 (outbox == null ? table : table.durable()).put(AlertRuleState.EVENT_TYPE, policy.id(), state);
         checkpointMillis = store.nowMillis();

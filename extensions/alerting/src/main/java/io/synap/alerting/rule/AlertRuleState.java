@@ -10,8 +10,10 @@ import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
@@ -24,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param origin the notification policy at the last evaluation, needed to resolve the alerts of a deleted rule
  * @param sinceMs identifies the rule version that the counts belong to
+ * @param trigger the condition of that version, or null if an older release has stored the checkpoint
  * @param offset the next record offset to consume
  * @param outbox transitions that may not have reached the channel queues yet
  */
 record AlertRuleState(
         AlertNotificationPolicy origin,
         long sinceMs,
+        @Nullable AlertConditionSpec trigger,
         long offset,
         List<LogCountAlertCondition.Group> groups,
         Status status,
@@ -102,10 +106,18 @@ record AlertRuleState(
         return new AlertRuleState(
                 origin,
                 sinceMs,
+                trigger,
                 offset,
                 remaining,
                 new Status(alerts, status.evaluatedMs(), status.untilMs(), status.error(), status.groupsOmitted()),
                 outbox == null ? null : outbox.redacted(redaction));
+    }
+
+    /** Returns the last checkpoint of a rule. */
+    static Optional<AlertRuleState> read(LogProjectStore store, AlertNotificationPolicy rule) {
+        Map<String, AlertRuleState> states = new HashMap<>();
+        readAll(store, rule.project(), (state, _) -> states.put(state.origin.id(), state));
+        return Optional.ofNullable(states.get(rule.id()));
     }
 
     /** Emits each checkpoint with its table offset. Emits nothing if the project never had a rule. */

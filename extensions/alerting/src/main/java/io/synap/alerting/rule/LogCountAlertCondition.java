@@ -27,6 +27,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,11 +152,13 @@ final class LogCountAlertCondition implements AlertCondition {
         filter = spec.filter();
         groupBy = spec.groupLabels();
         bucketMillis = Math.ceilDiv(spec.windowMs(), BUCKETS);
-        for (Group group : stored) {
-            groups.put(group.labels, group);
-            if (AlertRedaction.isRedacted(group.labels)) {
-                redactedLabels.put(groupKey.apply(group.labels), group.labels);
-            }
+        stored.forEach(this::addStoredGroup);
+    }
+
+    private void addStoredGroup(Group group) {
+        groups.put(group.labels, group);
+        if (AlertRedaction.isRedacted(group.labels)) {
+            redactedLabels.put(groupKey.apply(group.labels), group.labels);
         }
     }
 
@@ -162,17 +166,52 @@ final class LogCountAlertCondition implements AlertCondition {
      * Prepares a condition without counts for its backfill.
      *
      * @param previous the status of the rule before its edit
-     * @return the receipt time from which the stored records must be added
+     * @param checkpoint reads the last checkpoint of the rule
+     * @return the offset from which the stored records must be added
      */
-    long startBackfill(AlertRuleState.Status previous) {
+    long startBackfill(
+            AlertRuleState.Status previous, Supplier<Optional<AlertRuleState>> checkpoint, AlertLogReader reader) {
         previous.activeAlerts()
                 .map(alert -> alert.finding().labels())
                 .filter(labels -> !labels.isEmpty() && spec.canHaveGroup(labels))
                 .forEach(labels -> alertKeys.add(groupKey.apply(labels)));
+        if (spec.type() == AlertRuleType.ABSENCE
+                && previous.activeAlerts().findAny().isPresent()) {
+            checkpoint.get().ifPresent(state -> carryOverGroups(state, reader));
+        }
         reservedGroups = alertKeys.size();
-        return needsEarlierRecords()
-                ? Math.min(countedFromMillis(), sinceMillis - spec.windowMs() - GROUP_EXPIRY_MILLIS)
-                : countedFromMillis();
+        return reader.offsetAt(Math.min(countedFromMillis(), sinceMillis - backfillSpanMillis()));
+    }
+
+    /**
+     * Keeps all groups of an absence rule if the edit does not change their records. Otherwise it keeps only the groups
+     * with an alert whose last record is no longer stored, because the backfill cannot find them.
+     */
+    private void carryOverGroups(AlertRuleState checkpoint, AlertLogReader reader) {
+        AlertConditionSpec previous = checkpoint.trigger();
+        boolean keepsAll = previous != null && spec.hasSameGroupsAs(previous);
+        boolean keepsOverflow = previous == null || groupBy.equals(previous.groupBy());
+        Set<Map<String, String>> alertLabels = checkpoint
+                .status()
+                .activeAlerts()
+                .map(alert -> alert.finding().labels())
+                .collect(Collectors.toSet());
+        long firstStoredMillis = reader.firstReceivedMillis();
+        for (Group group : checkpoint.groups()) {
+            boolean keepsAlert = group.labels.equals(OVERFLOW)
+                    ? keepsOverflow && alertLabels.contains(OVERFLOW)
+                    : hadAlert(group.labels);
+            if (keepsAll || (keepsAlert && group.lastMs < firstStoredMillis)) {
+                addStoredGroup(group);
+                alertKeys.remove(groupKey.apply(group.labels));
+            }
+        }
+    }
+
+    /** Returns how far the backfill reads into the past, without the rounding to buckets. */
+    long backfillSpanMillis() {
+        long countedMillis = spec.type() == AlertRuleType.ABSENCE ? sinceMillis - countedFromMillis() : spec.windowMs();
+        return needsEarlierRecords() ? Math.max(countedMillis, spec.windowMs() + GROUP_EXPIRY_MILLIS) : countedMillis;
     }
 
     /** Ends the backfill after the last stored record, unless records from before the edit are still unprocessed. */
@@ -233,7 +272,7 @@ final class LogCountAlertCondition implements AlertCondition {
     }
 
     private void countRecord(Found record, long millis, Group group) {
-        if (group.lastMs != millis) {
+        if (group.lastMs < millis) {
             group.example = TextTruncation.line(record.entry().body());
         }
         group.addSource(record.source());

@@ -67,9 +67,15 @@ final class ProjectAlertEvaluator {
 
     /**
      * The start of uninterrupted ingestion. A failed slice, a pause or a large backlog resets it, so that lines missing
-     * for those reasons neither raise nor resolve an alert.
+     * for those reasons raise no alert.
      */
     private volatile long ingestingSinceMillis;
+
+    /**
+     * The end of the last outage, after which alerts wait before they resolve. A backlog does not reset it, because no
+     * alert would resolve under a sustained backlog. Guarded by this.
+     */
+    private long runningSinceMillis;
 
     /**
      * Creates an evaluator.
@@ -86,6 +92,7 @@ final class ProjectAlertEvaluator {
             long ingestingSinceMillis,
             Duration scanTimeMax) {
         this.ingestingSinceMillis = ingestingSinceMillis;
+        runningSinceMillis = ingestingSinceMillis;
         this.scanTimeMax = scanTimeMax;
         lastSliceMillis = store.nowMillis();
         this.counters = counters;
@@ -135,6 +142,7 @@ final class ProjectAlertEvaluator {
         dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
         if (Math.abs(now - lastSliceMillis) >= PAUSE_THRESHOLD_MILLIS || now < ingestingSinceMillis) {
             ingestingSinceMillis = now;
+            runningSinceMillis = now;
         }
         lastSliceMillis = 0;
         try {
@@ -189,16 +197,16 @@ final class ProjectAlertEvaluator {
         ingestingSinceMillis = reader.isBacklogged() ? now : ingestingSinceMillis;
         evaluators.forEach((id, evaluator) -> evaluator.syncWithRule(rules.get(id), conditionFactory, reader));
         evaluators.values().forEach(evaluator -> evaluator.skipLostRecords(reader.firstOffset()));
-        SortedMap<Long, List<AlertRuleEvaluator>> byBackfillWindow = evaluators.values().stream()
+        SortedMap<Long, List<AlertRuleEvaluator>> byBackfillSpan = evaluators.values().stream()
                 .collect(Collectors.groupingBy(
-                        AlertRuleEvaluator::backfillWindowMillis, TreeMap::new, Collectors.toList()));
+                        AlertRuleEvaluator::backfillSpanMillis, TreeMap::new, Collectors.toList()));
         AlertLogReader.Scan scan = countRecords(
                 reader,
-                byBackfillWindow.getOrDefault(0L, List.of()),
+                byBackfillSpan.getOrDefault(0L, List.of()),
                 groupsMax,
                 FilteredLogScan.Progress.within(scanTimeMax));
         boolean hasBackfilled =
-                backfill(reader, byBackfillWindow.tailMap(1L).values(), groupsMax, scan.watermarkMillis());
+                backfill(reader, byBackfillSpan.tailMap(1L).values(), groupsMax, scan.watermarkMillis());
 
         List<AlertSilence> silences = AlertSilence.active(store, rooms.project());
         FilteredLogScan.Progress timeBudget = FilteredLogScan.Progress.within(TIME_SLICE);
@@ -210,7 +218,7 @@ final class ProjectAlertEvaluator {
                 .sorted(Comparator.comparingLong(evaluator -> evaluator.dueMillis(now)))
                 .takeWhile(evaluator -> !closed && timeBudget.shouldContinue(0))
                 .forEach(evaluator -> evaluator.evaluateAndPublish(
-                        scan.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
+                        scan.watermarkMillis(), ingestingSinceMillis, runningSinceMillis, groupsMax, silences));
         for (Map.Entry<String, AlertRuleEvaluator> entry :
                 Map.copyOf(evaluators).entrySet()) {
             if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
@@ -231,12 +239,12 @@ final class ProjectAlertEvaluator {
     /**
      * Continues the backfills, and returns false if records remain.
      *
-     * @param byWindow the rules that share a scan; the shortest window is first, so that it waits for no long one
+     * @param bySpan the rules that share a scan; the shortest time span is first, so that it waits for no long one
      */
     private boolean backfill(
-            AlertLogReader reader, Collection<List<AlertRuleEvaluator>> byWindow, int groupsMax, long watermarkMillis) {
+            AlertLogReader reader, Collection<List<AlertRuleEvaluator>> bySpan, int groupsMax, long watermarkMillis) {
         FilteredLogScan.Progress timeBudget = FilteredLogScan.Progress.within(scanTimeMax);
-        for (List<AlertRuleEvaluator> rules : byWindow) {
+        for (List<AlertRuleEvaluator> rules : bySpan) {
             if (!countRecords(reader, rules, groupsMax, timeBudget).isComplete()) {
                 return false;
             }
@@ -254,6 +262,7 @@ final class ProjectAlertEvaluator {
         return reader.read(
                 offset,
                 event -> rules.forEach(evaluator -> evaluator.countBatch(event, patterns, groupsMax)),
+                next -> rules.forEach(evaluator -> evaluator.skipLostRecords(next)),
                 timeBudget);
     }
 

@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.alerting.rule.AlertService;
+import io.synap.client.room.Trim;
+import io.synap.server.control.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.logs.SearchFixture;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -126,6 +131,69 @@ final class StoredDataAlertsTest {
 
         edit("'filters':{'attributes.host__ne':'b'}");
         assertThat(project.told()).hasSize(3).endsWith("resolved b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'window_ms':30000", "'level':'error'"})
+    void editKeepsTheAlertOfAnAbsentGroupWhoseRecordsRetentionHasRemoved(String change) {
+        project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
+        project.send(error("a"));
+        project.pass(100);
+        List<String> before = summaries();
+        var _ = project.rooms.records().trim(new Trim.KeepEvents(0));
+
+        assertThat(dryRun("'id':'r'," + change)).isEqualTo(before);
+        edit(change);
+
+        assertThat(project.told()).containsExactly("firing a");
+        assertThat(summaries()).isEqualTo(before);
+    }
+
+    @Test
+    void editOfTheWindowKeepsTheAbsenceAlertOfTheOverflowGroup() {
+        project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
+        project.send(IntStream.range(0, 201).mapToObj(host -> error("h" + host)).toArray(String[]::new));
+        project.pass(100);
+        assertThat(project.told()).contains("firing true");
+
+        edit("'window_ms':30000");
+
+        assertThat(project.notifications()).hasSize(1);
+    }
+
+    @Test
+    void backlogDoesNotKeepAnAlertFromResolving() {
+        SteppedClock clock = new SteppedClock();
+        try (LogServerFixture server = LogServerFixture.start(
+                clock, "logs.worker_threads=0", "logs.backlog_bytes_max=512kb", "logs.request_bytes_max=1mb")) {
+            String id = server.newProject();
+            String path = "/api/v1/projects/" + id;
+            String metric = "/api/v1/performance/metrics/open_carts";
+            AlertService service = server.extensions().getOrStartRuntime().get(AlertService.class);
+            String rule = """
+                    {"id":"r","type":"performance","metric":"custom.open_carts","threshold":5}""";
+            server.post(metric, "{\"type\":\"gauge\",\"value\":7}").ok();
+            server.post(path + "/alerts/rules", rule).ok();
+            // The warm-up after the start of the server passes.
+            for (int step = 0; step < 12; step++) {
+                service.evaluate(id);
+                clock.advance(Duration.ofSeconds(30));
+            }
+            service.evaluate(id);
+            assertThat(server.get(path + "/alerts").ok().path("data")).hasSize(1);
+
+            byte[] noise = new byte[400_000];
+            new Random(1).nextBytes(noise);
+            AlertFixture.awaitClock();
+            server.post(path + "/logs", Base64.getMimeEncoder().encodeToString(noise))
+                    .ok();
+            assertThat(server.store().rooms(id).backlog().bytes()).isGreaterThan(256 * 1024);
+            server.delete(metric).ok();
+            clock.advance(Duration.ofSeconds(30));
+            service.evaluate(id);
+
+            assertThat(server.get(path + "/alerts").ok().path("data")).isEmpty();
+        }
     }
 
     @Test

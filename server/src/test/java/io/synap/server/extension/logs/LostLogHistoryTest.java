@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.alerting.rule.AlertService;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.DelayedQuorum;
@@ -38,10 +39,28 @@ class LostLogHistoryTest {
                 "logs.index_free_bytes_min=0");
     }
 
-    /** Returns the id of the uploaded file. */
-    private static String fill(LogServerFixture first, String project) {
+    private static void create(LogServerFixture first, String project) {
         first.post("/api/v1/projects", "{\"id\":\"" + project + "\",\"memory_bytes\":1}")
                 .ok();
+    }
+
+    /** The rule is evaluated once, so its checkpoint stays before the records. */
+    private static void fillBehindAnAlertRule(LogServerFixture first, String project) {
+        create(first, project);
+        String rules = "/api/v1/projects/" + project + "/alerts/rules";
+        first.post(rules, "{\"id\":\"r\",\"type\":\"rate\",\"threshold\":0,\"interval_ms\":3600000}")
+                .ok();
+        first.extensions().getOrStartRuntime().get(AlertService.class).evaluate(project);
+        upload(first, project);
+    }
+
+    /** Returns the id of the uploaded file. */
+    private static String fill(LogServerFixture first, String project) {
+        create(first, project);
+        return upload(first, project);
+    }
+
+    private static String upload(LogServerFixture first, String project) {
         String file = new SearchFixture(first, project)
                 .upload(LogsBudgetTest.lines(150).strip());
         Eventually.until(() -> first.store().rooms(project).records().history().sealedBytes() > 0);
@@ -55,6 +74,7 @@ class LostLogHistoryTest {
             fill(first, "remined");
             fill(first, "uploaded");
             fill(first, "alerted");
+            fillBehindAnAlertRule(first, "behind");
             purgedFile = fill(first, "purged");
             // Without it, recovery would write the files again.
             first.server().persistence().snapshots().requestSnapshot().join();
@@ -117,6 +137,12 @@ class LostLogHistoryTest {
         server.post(project.path("/alerts/rules"), rule).ok();
 
         Eventually.untilAskingRarely(() -> project.ask("/alerts").text().contains("1 record in 5 min"));
+    }
+
+    @Test
+    void runningAlertRuleReportsTheRecordsThatItSkips() {
+        Eventually.untilAskingRarely(() ->
+                server.get("/api/v1/projects/behind/alerts/rules/r").text().contains("has skipped records"));
     }
 
     @Test
