@@ -42,7 +42,10 @@ final class AlertHistory {
             String example,
             long startedMs,
             @Nullable String suppressed,
-            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CountedRecords counted,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            CountedRecords counted,
+
             @Nullable String notification) {
         Row redacted(AlertRedaction redaction) {
             AlertMatch rest = new AlertMatch(new TreeMap<>(labels), value, summary, example).redacted(redaction, rule);

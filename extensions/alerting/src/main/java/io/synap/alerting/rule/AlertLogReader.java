@@ -105,7 +105,8 @@ final class AlertLogReader {
     /** Returns an offset before which no record was received at this time or later. */
     long offsetAt(long millis) {
         From from = From.streamId(Math.max(0, millis) + "-0");
-        return StorageCalls.find(ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(from))
+        return StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(from))
                 .map(first -> first.map(RoomEvent::offset).orElse(records.nextOffset()))
                 .orElse(records.firstOffset());
     }
@@ -146,7 +147,8 @@ final class AlertLogReader {
         }
         ReadOptions options = ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS);
         return StorageCalls.find(
-                        ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().read(options).events())
+                        ErrorCode.HISTORY_UNREADABLE,
+                        () -> rooms.records().read(options).events())
                 .orElseGet(() -> skipUnreadable(offset, onSkip));
     }
 

@@ -67,7 +67,10 @@ final class AlertRuleCommands {
             String example,
             long startedMs,
             @Nullable String suppressed,
-            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CountedRecords counted,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            CountedRecords counted,
+
             List<String> silencedBy) {}
 
     private static final ListQuerySchema<RuleWithStatus> RULE_LIST_SCHEMA = ListQuerySchema.<RuleWithStatus>of(
@@ -215,7 +218,8 @@ final class AlertRuleCommands {
                                 alert.suppressed(),
                                 alert.finding().counted(),
                                 silences.stream()
-                                        .filter(silence -> silence.matches(row.rule().origin(), alert.finding()))
+                                        .filter(silence ->
+                                                silence.matches(row.rule().origin(), alert.finding()))
                                         .map(AlertSilence::id)
                                         .toList())));
         return ALERT_LIST_SCHEMA.query(request, activeAlerts, row -> row);

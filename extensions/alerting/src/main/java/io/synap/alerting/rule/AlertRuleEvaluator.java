@@ -145,7 +145,8 @@ final class AlertRuleEvaluator {
         if (condition instanceof LogCountAlertCondition countCondition) {
             countCondition.clampTo(reader.nowMillis());
             if (isNewVersion) {
-                nextRecordOffset = countCondition.startBackfill(status, () -> AlertRuleState.read(store, policy), reader);
+                nextRecordOffset =
+                        countCondition.startBackfill(status, () -> AlertRuleState.read(store, policy), reader);
                 backfillSpanMillis = countCondition.backfillSpanMillis();
             }
         }
@@ -241,7 +242,8 @@ final class AlertRuleEvaluator {
         long omitted = outcome.get().omitted();
         List<AlertStateTracker.Alert> alerts =
                 previous.alerts().stream().map(alert -> alert.clampedTo(now)).toList();
-        List<AlertMatch> matches = withAlertsFromBeforeOutage(outcome.get().matches(), alerts, context, runningSinceMillis);
+        List<AlertMatch> matches =
+                withAlertsFromBeforeOutage(outcome.get().matches(), alerts, context, runningSinceMillis);
         AlertStateTracker.Step step =
                 AlertStateTracker.step(policy, alerts, matches, silences, watermarkMillis, groupsMax);
         status = new AlertRuleState.Status(step.alerts(), now, watermarkMillis, error, omitted);
@@ -287,8 +289,8 @@ final class AlertRuleEvaluator {
         Set<String> matchedKeys =
                 matches.stream().map(match -> policy.groupKey(match.labels())).collect(Collectors.toSet());
         Stream<AlertMatch> unmatched = alerts.stream()
-                .filter(alert -> alert.status().equals(AlertStateTracker.FIRING)
-                        && alert.startedMs() < runningSinceMillis)
+                .filter(alert ->
+                        alert.status().equals(AlertStateTracker.FIRING) && alert.startedMs() < runningSinceMillis)
                 .map(AlertStateTracker.Alert::finding)
                 .filter(match -> !matchedKeys.contains(policy.groupKey(match.labels())));
         // The group limit does not include the overflow group.

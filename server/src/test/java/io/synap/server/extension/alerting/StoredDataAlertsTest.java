@@ -171,7 +171,8 @@ final class StoredDataAlertsTest {
             String metric = "/api/v1/performance/metrics/open_carts";
             AlertService service = server.extensions().getOrStartRuntime().get(AlertService.class);
             String rule = """
-                    {"id":"r","type":"performance","metric":"custom.open_carts","threshold":5}""";
+                {"id":"r","type":"performance","metric":"custom.open_carts","threshold":5}\
+                """;
             server.post(metric, "{\"type\":\"gauge\",\"value\":7}").ok();
             server.post(path + "/alerts/rules", rule).ok();
             // The warm-up after the start of the server passes.

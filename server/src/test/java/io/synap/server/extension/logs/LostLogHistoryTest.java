@@ -132,7 +132,8 @@ class LostLogHistoryTest {
     void newAlertRuleCountsTheRecordsAfterMissingSegmentFiles() {
         SearchFixture project = ingest("alerted", "afterwards");
         String rule = """
-                {"id":"r","type":"rate","threshold":0,"interval_ms":1000,"filters":{"search":"afterwards"}}""";
+            {"id":"r","type":"rate","threshold":0,"interval_ms":1000,"filters":{"search":"afterwards"}}\
+            """;
 
         server.post(project.path("/alerts/rules"), rule).ok();
 
