@@ -25,13 +25,16 @@ spec:
     - name: budget-of-the-pod
       expression: params != null && oldObject.metadata.generateName == params.metadata.name + '-'
   variables:
-    # A rollout may replace a pod that is not ready, so that a corrected template repairs it.
     - name: isReady
       expression: oldObject.status.?conditions.orValue([]).exists(each, each.type == 'Ready' && each.status == 'True')
+    # A rollout may replace a pod that is not ready, so that a corrected template repairs it. But such a pod can still vote, so the
+    # group must have a ready majority without it, or no ready member at all.
+    - name: isRepairable
+      expression: '!variables.isReady && (params.status.currentHealthy * 2 > params.status.expectedPods || params.status.currentHealthy == 0)'
     - name: isScaledIn
       expression: int(oldObject.metadata.name.substring(size(oldObject.metadata.generateName))) >= params.status.expectedPods
   validations:
-    - expression: '!variables.isReady || variables.isScaledIn || params.status.disruptionsAllowed > 0'
+    - expression: variables.isRepairable || variables.isScaledIn || params.status.disruptionsAllowed > 0
       message: the rollout waits until the other members of this shard group are ready
       reason: Forbidden
 ---

@@ -277,6 +277,9 @@ def rollout(namespace: Namespace) -> None:
     first.await_healthy(2)
     first.change_template()
     first.await_refusal(2)
+    # A member that is not ready can still vote, so it stays while the other groups are tested.
+    first.set_ready(False, 2)
+    first.await_healthy(1)
 
     # Another group proceeds, and a corrected template replaces the pod that has not become ready.
     for _ in range(2):
