@@ -91,9 +91,8 @@ run_maven() {
 maven() (
     command -v mvn >/dev/null || fail "Maven is required to build Synap." \
         "Install Maven 3.10 or later: brew install maven, sdk install maven, or see https://maven.apache.org/install.html."
-    # Maven must run on this JDK.
-    find_java_version "$java_home"
-    if [[ -x $java_home/bin/javac && $java_version == "$jdk_wanted" ]]; then
+    # Maven must run on this JDK, and not on the stub of macOS. The build refuses a JDK of another version.
+    if [[ -x $java_home/bin/javac ]]; then
         export JAVA_HOME=$java_home
         export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
     fi
