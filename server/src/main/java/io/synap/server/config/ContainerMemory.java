@@ -40,6 +40,8 @@ public final class ContainerMemory {
     private static final CgroupMemory CGROUP =
             new CgroupMemory(Path.of("/proc/self/cgroup"), Path.of("/sys/fs/cgroup"));
 
+    private static final long STARTUP_TOTAL_BYTES = totalBytes();
+
     private ContainerMemory() {}
 
     /**
@@ -48,12 +50,17 @@ public final class ContainerMemory {
      * @throws ConfigException if the process itself needs all memory
      */
     static long budgetBytes() {
-        return budgetBytes(totalBytes(), /* isClusterMember= */ false);
+        return budgetBytes(budgetedTotalBytes(), /* isClusterMember= */ false);
     }
 
     /** As {@link #budgetBytes()}, for a member of a cluster. */
     static long memberBudgetBytes(boolean hasGrid) {
-        return budgetBytes(totalBytes() - (hasGrid ? GRID_BYTES : 0), /* isClusterMember= */ true);
+        return budgetBytes(budgetedTotalBytes() - (hasGrid ? GRID_BYTES : 0), /* isClusterMember= */ true);
+    }
+
+    /** A limit that is lowered after the start must not invalidate the settings. The memory guard enforces it instead. */
+    private static long budgetedTotalBytes() {
+        return Math.max(STARTUP_TOTAL_BYTES, totalBytes());
     }
 
     /** Returns the total memory, within the limits of cgroups v1 and v2. */
