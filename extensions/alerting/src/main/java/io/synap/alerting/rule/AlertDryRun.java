@@ -12,13 +12,14 @@ import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The alerts of a rule's first evaluation if it were saved now, without {@code for} and the cooldown. Immutable.
  *
  * @param notification null if nothing would be sent
- * @param partial whether records were left out, because the time was up or the logs are not processed yet
+ * @param partial whether records were left out, because the time was up, or they are unreadable or not processed yet
  */
 record AlertDryRun(
         List<AlertTransition> alerts,
@@ -38,6 +39,7 @@ record AlertDryRun(
                 alertService.statuses(policy.project()).getOrDefault(rule.id(), AlertRuleState.Status.NONE);
         AlertCondition condition;
         AlertLogReader.Scan scan = new AlertLogReader.Scan(watermarkMillis, true);
+        AtomicBoolean hasSkipped = new AtomicBoolean();
         if (rule.trigger().type().readsRecords()) {
             LogCountAlertCondition countCondition =
                     new LogCountAlertCondition(rule.trigger(), watermarkMillis, List.of(), policy::groupKey);
@@ -45,7 +47,7 @@ record AlertDryRun(
             scan = reader.read(
                     countCondition.startBackfill(status, () -> AlertRuleState.read(store, policy), reader),
                     event -> countCondition.add(event, patterns, groupsMax),
-                    /* onSkip= */ _ -> {},
+                    /* onSkip= */ _ -> hasSkipped.set(true),
                     FilteredLogScan.Progress.within(TIMEOUT));
             condition = countCondition;
         } else {
@@ -76,6 +78,6 @@ record AlertDryRun(
                         .notification()
                         .orElse(null),
                 policy.channels(),
-                !scan.isComplete() || result.isEmpty());
+                !scan.isComplete() || hasSkipped.get() || result.isEmpty());
     }
 }

@@ -135,6 +135,7 @@ class LostLogHistoryTest {
             {"id":"r","type":"rate","threshold":0,"interval_ms":1000,"filters":{"search":"afterwards"}}\
             """;
 
+        assertThat(server.post(project.path("/alerts/dry-run"), rule).text()).contains("\"partial\":true");
         server.post(project.path("/alerts/rules"), rule).ok();
 
         Eventually.untilAskingRarely(() -> project.ask("/alerts").text().contains("1 record in 5 min"));
