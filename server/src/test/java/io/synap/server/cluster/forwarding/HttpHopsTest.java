@@ -99,12 +99,10 @@ class HttpHopsTest {
         LongAdder fences = cluster.tracker(follower).links().counter(MemberLinks.Event.FENCE);
         long before = fences.sum();
 
-        assertThat(send("POST", "/kv/mget", "{'keys':['{far}a','{far}b']}").statusCode())
-                .isEqualTo(200);
+        assertHops(() -> send("POST", "/kv/mget", "{'keys':['{far}a','{far}b']}"), "follower 200", "owner 200");
         assertThat(fences.sum()).isEqualTo(before);
 
-        assertThat(send("POST", "/kv/mget", "{'keys':['{near}a','{near}b']}").statusCode())
-                .isEqualTo(200);
+        assertHops(() -> send("POST", "/kv/mget", "{'keys':['{near}a','{near}b']}"), "follower 200");
         assertThat(fences.sum()).isGreaterThan(before);
     }
 

@@ -171,7 +171,7 @@ class AlertChannelsTest {
         status = 0;
         webhook();
         for (int i = 0; i < rules; i++) {
-            String rule = "{'id':'r" + i + "','type':'rate','threshold':0,'window_ms':1000,'channels':['hook','room']}";
+            String rule = "{'id':'r" + i + "','type':'rate','threshold':0,'window_ms':5000,'channels':['hook','room']}";
             project.post("/rules", rule).ok();
         }
         project.evaluate();

@@ -120,8 +120,10 @@ final class StoredDataAlertsTest {
 
     @Test
     void editKeepsTheAlertOfALongAbsentGroupUnlessItExcludesTheGroup() {
-        project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
         project.send(error("a"), error("b"));
+        // A receipt time can be some milliseconds ahead of the test's clock.
+        CLOCK.advance(Duration.ofSeconds(1));
+        project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
         project.pass(100);
         assertThat(project.told()).containsExactlyInAnyOrder("firing a", "firing b");
 
@@ -275,7 +277,7 @@ final class StoredDataAlertsTest {
         project.rule("'type':'rate','threshold':2,'window_ms':1000");
         for (int count : List.of(1, 3, 2)) {
             sendErrors(count);
-            CLOCK.advance(Duration.ofSeconds(3));
+            CLOCK.advance(Duration.ofSeconds(count == 2 ? 1 : 4));
         }
         project.pass(10);
 
