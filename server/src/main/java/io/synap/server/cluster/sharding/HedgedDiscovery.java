@@ -29,7 +29,7 @@ final class HedgedDiscovery {
     private final List<ClusterMember> members;
     private final Iterator<ClusterMember> unasked;
     private final Consumer<Throwable> onFailure;
-    private final BlockingQueue<CompletableFuture<Optional<RaftGroupClient>>> completed = new LinkedBlockingQueue<>();
+    private final BlockingQueue<CompletableFuture<Optional<RaftGroupClient>>> completed;
     private int pendingCount;
     private boolean hasFoundAny;
 
@@ -39,6 +39,7 @@ final class HedgedDiscovery {
         this.members = members;
         this.unasked = members.iterator();
         this.onFailure = onFailure;
+        this.completed = new LinkedBlockingQueue<>(Math.max(1, members.size()));
     }
 
     /**
