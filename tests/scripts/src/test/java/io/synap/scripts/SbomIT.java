@@ -30,7 +30,8 @@ final class SbomIT {
     @BeforeAll
     static void completeSbom(@TempDir Path folder) throws Exception {
         CheckoutProcessRunner.require("python3");
-        Path tree = Files.createDirectories(folder.resolve("synap/lib")).getParent();
+        Path tree = folder.resolve("synap");
+        Files.createDirectories(tree.resolve("lib"));
         Files.createDirectory(tree.resolve("runtime"));
         Files.copy(Path.of(System.getProperty("java.home"), "release"), tree.resolve("runtime/release"));
         Files.copy(PROGRAM.resolve(SERVER_JAR), tree.resolve(SERVER_JAR));

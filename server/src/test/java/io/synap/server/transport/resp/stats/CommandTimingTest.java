@@ -77,7 +77,7 @@ class CommandTimingTest {
         long micros = onlySlowLogMicros("EVAL");
         assertThat((double) micros).isLessThanOrEqualTo(clientMicros);
         assertThat(commandStatsMicros("eval")).isEqualTo(micros);
-        assertThat(kv("other").micros()).isGreaterThanOrEqualTo(micros);
+        assertThat(kv("other").micros()).isGreaterThanOrEqualTo((double) micros);
     }
 
     @Test
@@ -105,7 +105,7 @@ class CommandTimingTest {
         Durations sets = kv("set");
         assertThat(sets.count()).isEqualTo(50_000);
         assertThat(sets.micros()).isPositive().isLessThanOrEqualTo(clientMicros);
-        assertThat(sets.micros()).isLessThanOrEqualTo(onlySlowLogMicros("EVAL"));
+        assertThat(sets.micros()).isLessThanOrEqualTo((double) onlySlowLogMicros("EVAL"));
         assertThat((double) commandStatsMicros("set")).isCloseTo(sets.micros(), within(2.0));
         assertThat(slowLogMicros("SET")).isEmpty();
     }
@@ -134,7 +134,7 @@ class CommandTimingTest {
 
         Durations sets = kv("set");
         assertThat(sets.count()).isEqualTo(100);
-        assertThat(sets.micros()).isPositive().isLessThanOrEqualTo(onlySlowLogMicros("EXEC"));
+        assertThat(sets.micros()).isPositive().isLessThanOrEqualTo((double) onlySlowLogMicros("EXEC"));
     }
 
     @Test
@@ -324,7 +324,7 @@ class CommandTimingTest {
     private void assertRecordedOnce(String command, Durations durations) throws IOException {
         long micros = onlySlowLogMicros(command);
         assertThat(durations.count()).isEqualTo(1);
-        assertThat(durations.micros()).isCloseTo(micros, within(2.0));
+        assertThat(durations.micros()).isCloseTo((double) micros, within(2.0));
         assertThat(commandStatsMicros(command)).isEqualTo(micros);
     }
 
