@@ -132,8 +132,14 @@ final class HttpLeaderForwarder {
      * of a request that opened too late.
      */
     private Future<HttpClientRequest> openRequest(RequestOptions options) {
-        return client().request(options)
-                .onFailure(failure -> tls.onOutboundFailure(options.getHost(), options.getPort(), failure))
+        Future<HttpClientRequest> opening;
+        try {
+            opening = client().request(options);
+        } catch (IllegalStateException e) {
+            // A shutdown closes the client before the last connections.
+            return Future.failedFuture(e);
+        }
+        return opening.onFailure(failure -> tls.onOutboundFailure(options.getHost(), options.getPort(), failure))
                 .map(request -> request.exceptionHandler(failure -> {
                     LOG.debug("a request to the leader has ended early", failure);
                     tls.onOutboundFailure(options.getHost(), options.getPort(), failure);
