@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * member before it asks the next one. Confined to one thread, which it blocks.
  */
 final class HedgedDiscovery {
-    /** How long a member is asked alone. */
+    /** The hedging delay: the time after which the next member gets the request too. */
     private static final long HEDGE_MILLIS = 250;
 
-    /** How long the silent members are awaited after another one has answered. It covers a first TLS handshake. */
+    /** The timeout of the pending requests after the first response. It covers a first TLS handshake. */
     private static final long GRACE_MILLIS = 1_000;
 
     private final RaftGroupClient raftClient;
