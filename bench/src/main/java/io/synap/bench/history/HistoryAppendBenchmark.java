@@ -10,17 +10,20 @@ import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.OperationCost;
+import io.synap.bench.system.PageCache;
+import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.util.List;
 
 /**
  * Measures the append throughput of a stream (a "room") while its older events are sealed, that is, moved from memory
- * to history files on disk. Each round appends a fixed number of events, which bounds disk usage. Confined to the
- * measuring thread.
+ * to history files on disk. Each round appends a fixed number of events, which bounds disk usage. It ends when they
+ * are on the disk, because otherwise the next target would pay for writing them. Confined to the measuring thread.
  */
 public final class HistoryAppendBenchmark implements BenchmarkScenario {
     private static final int PUBLISHERS = 4;
     private static final int BATCH = 100;
+    private static final String TITLE = "append, pipeline 100, everysec";
 
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
 
@@ -49,8 +52,13 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
             for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, targets)) {
                 // Files that are still being written would slow down the next target.
                 var _ = HistoryRooms.awaitSealed(env.server(targets.getFirst()));
+                long pid = env.server(target).pid();
+                long writtenBefore = ProcFsReader.diskWrittenBytes(pid);
                 OperationCost cost = append(env, target, events, BATCH);
-                HistoryRooms.recordCost(env, "history.append", "append, pipeline 100, everysec", target.name(), cost);
+                HistoryRooms.recordCost(env, "history.append", TITLE, target.name(), cost);
+                env.versusPeers("history.append.disk", TITLE, "bytes to disk/event")
+                        .unguarded()
+                        .add(target.name(), (ProcFsReader.diskWrittenBytes(pid) - writtenBefore) / (double) events);
             }
         }
         long appended = events / 5 + events * (env.rounds() + 1);
@@ -77,6 +85,7 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
         try (ConnectionPool pool = destination(env, target).connect(PUBLISHERS, 0, batch)) {
             CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
             var _ = pool.publish(events);
+            PageCache.sync(env.children(), env.dataFolder(server));
             return watch.costPerOperation(events);
         }
     }

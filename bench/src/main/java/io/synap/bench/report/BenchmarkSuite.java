@@ -153,7 +153,7 @@ public enum BenchmarkSuite {
           `persistence.history.room_memory_bytes` 1 MB. The data folder includes snapshots and log, in whole disk blocks.
           **small-memory** is the same with 2,000 rooms of 1,000 events in 16 MB, which needs merges of the files.
         - **append**: a round is a tenth of the events. The room *without history* trims to 16 MB. Kafka gets each pipeline
-          as one record batch.
+          as one record batch. A round ends with a `syncfs`, so that no server leaves its events in the page cache.
         - **read**: one consumer, with `XRANGE COUNT 500` or as an ordered push consumer of NATS. *Cold* follows the
           eviction of the server's files from the page cache, and *warm* follows that.
         - **get**: an open loop of GETs. The *paced* reader takes 50 MB a second, the *unpaced* one competes with server

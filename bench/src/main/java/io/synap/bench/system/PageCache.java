@@ -4,16 +4,21 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Evicts files from the kernel's page cache. Thread-safe, no state. */
+/** Writes back and evicts files of the kernel's page cache. Thread-safe, no state. */
 public final class PageCache {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private PageCache() {}
 
-    /** Syncs the files below a folder and drops their pages. That needs no privilege, and leaves other files cached. */
-    public static void evict(ChildProcessRegistry children, Path folder) throws IOException, InterruptedException {
+    /** Waits until all dirty pages of the folder's file system are on the disk. */
+    public static void sync(ChildProcessRegistry children, Path folder) throws IOException, InterruptedException {
         var _ = children.start(new ProcessBuilder("sync", "--file-system", folder.toString()))
                 .awaitSuccess("sync", TIMEOUT);
+    }
+
+    /** Syncs the files below a folder and drops their pages. That needs no privilege, and leaves other files cached. */
+    public static void evict(ChildProcessRegistry children, Path folder) throws IOException, InterruptedException {
+        sync(children, folder);
         var _ = children.start(new ProcessBuilder(
                         "find",
                         folder.toString(),

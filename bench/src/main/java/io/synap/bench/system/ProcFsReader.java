@@ -33,7 +33,16 @@ public final class ProcFsReader {
 
     /** The bytes that the process has read from disks, not from the page cache. */
     public static long diskReadBytes(long pid) throws IOException {
-        return Long.parseLong(field(Files.readAllLines(Path.of("/proc", Long.toString(pid), "io")), "read_bytes"));
+        return ioCounter(pid, "read_bytes");
+    }
+
+    /** The bytes of files that the process has made dirty, which the kernel then writes to disks. */
+    public static long diskWrittenBytes(long pid) throws IOException {
+        return ioCounter(pid, "write_bytes");
+    }
+
+    private static long ioCounter(long pid, String name) throws IOException {
+        return Long.parseLong(field(Files.readAllLines(Path.of("/proc", Long.toString(pid), "io")), name));
     }
 
     /** The CPUs that this process may use, such as {@code 0-3,8}. */
