@@ -34,7 +34,7 @@ final class TutorialIT {
         type(folder, List.of(MarkdownPage.of("docs/get-started/tutorial.md after the restart", parts[1])));
     }
 
-    /** These pages get a server of their own, because they show the first ids of a server and change a setting. */
+    /** These pages get a server of their own, because they change a setting. */
     @Test
     void conceptExamplesProduceTheirDocumentedOutput() throws IOException {
         CheckoutProcessRunner.require("curl");
@@ -42,7 +42,6 @@ final class TutorialIT {
         Path folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "concepts")
                 .toAbsolutePath();
         List<MarkdownPage> pages = List.of(
-                MarkdownPage.read("docs/get-started/choosing.md"),
                 MarkdownPage.read("docs/concepts/consistency.md"),
                 MarkdownPage.read("docs/concepts/persistence.md"),
                 MarkdownPage.read("docs/concepts/idempotent-retries.md"),
