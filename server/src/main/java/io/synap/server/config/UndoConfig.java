@@ -18,5 +18,6 @@ public record UndoConfig(
                 range = "1mb..64tb",
                 live = true,
                 about = "Disk space for the archive, beyond which the window shrinks; auto is 16 GB or eight snapshots,"
-                        + " whichever is more, but at most half of the spare disk space.")
+                        + " whichever is more, plus the archived history files, but at most half of the spare disk"
+                        + " space.")
         OptionalLong bytesMax) {}

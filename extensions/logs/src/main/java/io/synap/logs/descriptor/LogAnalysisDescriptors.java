@@ -305,7 +305,7 @@ public final class LogAnalysisDescriptors {
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
             .takes(PROGRESS_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
-            .returns(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(LogCommandFields.SUBSCRIPTION_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private LogAnalysisDescriptors() {}

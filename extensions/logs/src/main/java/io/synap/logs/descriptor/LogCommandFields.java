@@ -132,6 +132,9 @@ public final class LogCommandFields {
     static final FieldSchema SHIPPER_RESPONSE =
             FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The reply in the shipper's protocol.");
 
+    static final FieldSchema SUBSCRIPTION_RESPONSE =
+            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The confirmation, with the id of the subscription.");
+
     static final FieldSchema RECORD_SELECTION =
             FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);
     public static final Field ERRORS =

@@ -174,14 +174,14 @@ public final class LogFindingDescriptors {
             number("factor", "The change along the trend, from the first time bucket to the last."));
     private static final FieldSchema CHANGE_POINT_TYPE = type(
             "ChangePoint",
-            LogCommandFields.TIME_MS,
+            LogCommandFields.TIME_MS.about("The start of the first time bucket after the change."),
             number("before_ms", "The geometric mean before or after the change."),
             number("after_ms", "The geometric mean before or after the change."));
     private static final FieldSchema BOTTLENECK_TYPE = type(
             "Bottleneck",
             PATTERN_ID,
             LogCommandFields.TEMPLATE,
-            LogCommandFields.NAME,
+            LogCommandFields.NAME.about("The name of the duration in the entries, such as an attribute's name."),
             LogCommandFields.ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
             number("share", "The ratio of total_ms to the sum of the durations of all series."),

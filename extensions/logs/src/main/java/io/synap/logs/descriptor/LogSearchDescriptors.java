@@ -127,8 +127,11 @@ public final class LogSearchDescriptors {
     private static final FieldSchema SEARCH_TERMS = optional(Q, MODE, PATTERNS, LAST_MS);
     private static final Field SEARCH_METADATA =
             field("metadata", SEARCH_PAGE_TYPE, "The position of this page, and how complete it is.");
+    private static final String TAIL_FROM = "Where to start: next, first or a receipt time. The default is next.";
+    private static final FieldSchema TAIL_SELECTION =
+            RECORD_SELECTION.map(each -> each.name().equals(FROM.name()) ? each.about(TAIL_FROM) : each);
     public static final FieldSchema TAIL_QUERY = FieldSchema.of(
-                    RECORD_SELECTION, optional(ExtensionCommandFields.CURSOR))
+                    TAIL_SELECTION, optional(ExtensionCommandFields.CURSOR))
             .withFilters();
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
@@ -229,7 +232,7 @@ public final class LogSearchDescriptors {
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .takes(PROJECT, TAIL_QUERY, CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .pathVariables(PROJECT)
-            .returns(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(LogCommandFields.SUBSCRIPTION_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
     public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
             .takes(CommonCommandFields.SUBSCRIPTION)
