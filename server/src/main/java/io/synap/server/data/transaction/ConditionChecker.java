@@ -9,7 +9,6 @@ import static io.synap.server.data.transaction.TransactionDescriptors.WATCH;
 import static io.synap.server.data.transaction.TransactionDescriptors.WATCH_RECEIPTS;
 import static io.synap.server.data.transaction.TransactionDescriptors.WATCH_ROOMS;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.queue.Queue;
@@ -29,7 +28,6 @@ import io.synap.protocol.oplog.ValueType;
 import io.synap.server.core.dispatch.NotFoundMessages;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import java.math.BigDecimal;
@@ -44,9 +42,6 @@ final class ConditionChecker {
     /** Parsing a decimal takes quadratic time. INCRBYFLOAT stores no longer ones. */
     private static final int NUMBER_CHARS_MAX = 5 * 1024;
 
-    /** A longer value is only compared byte by byte, because it would be parsed while its shard is locked. */
-    private static final int JSON_BYTES_MAX = 1 << 20;
-
     private final ShardAccessor accessor;
     private final CollectionCursor hash = new CollectionCursor();
     private final NativeByteString name = new NativeByteString();
@@ -59,11 +54,12 @@ final class ConditionChecker {
     /**
      * Returns null if the condition holds. The caller's shard transaction must hold the condition's shard.
      *
-     * @throws SynapException WRONG_TYPE, NOT_FLOAT, GROUP_NOT_FOUND, PARTITION_NOT_FOUND, or NO_PERMISSION on the topic or
-     *     room of a group
+     * @param jsonMatcher the same one for all conditions of a transaction
+     * @throws SynapException WRONG_TYPE, NOT_FLOAT, LIMIT_REACHED, GROUP_NOT_FOUND, PARTITION_NOT_FOUND, or NO_PERMISSION
+     *     on the topic or room of a group
      */
     @Nullable
-    FailedCondition check(Condition condition, EffectivePermissions permissions) {
+    FailedCondition check(Condition condition, EffectivePermissions permissions, JsonValueMatcher jsonMatcher) {
         try {
             return switch (condition) {
                 case Condition.Always _ -> null;
@@ -71,7 +67,7 @@ final class ConditionChecker {
                 case Condition.RoomOffset offset -> checkRoom(offset);
                 case Condition.Leases leases -> checkLeases(leases);
                 case Condition.CommittedOffset offset -> checkOffset(offset, permissions);
-                case Condition.OnValue onValue -> checkValue(onValue);
+                case Condition.OnValue onValue -> checkValue(onValue, jsonMatcher);
             };
         } finally {
             accessor.close();
@@ -155,14 +151,16 @@ final class ConditionChecker {
                         .with("committed_offset", committed.isPresent() ? stored : null);
     }
 
-    private @Nullable FailedCondition checkValue(Condition.OnValue condition) {
+    private @Nullable FailedCondition checkValue(Condition.OnValue condition, JsonValueMatcher jsonMatcher) {
         return switch (condition.comparison()) {
             case Condition.Absent(boolean isAbsent) ->
                 exists(condition) != isAbsent
                         ? null
                         : failure(condition, ABSENT, isAbsent ? "exists" : "does not exist");
             case Condition.Equals equals ->
-                isEqual(condition, equals) ? null : failure(condition, EQUALS, "does not have the required value");
+                isEqual(condition, equals, jsonMatcher)
+                        ? null
+                        : failure(condition, EQUALS, "does not have the required value");
             case Condition.Range range -> checkRange(condition, range);
         };
     }
@@ -173,31 +171,13 @@ final class ConditionChecker {
                 : accessor.existsLocked(load(condition.key()), name.length());
     }
 
-    private boolean isEqual(Condition.OnValue condition, Condition.Equals equals) {
-        byte[] expected = equals.value().toArray();
-        byte[] stored = read(condition, Math.max(expected.length, equals.isJson() ? JSON_BYTES_MAX : 0));
-        return stored != null
-                && (Arrays.equals(stored, expected)
-                        || (equals.isJson() && stored.length <= JSON_BYTES_MAX && isSameJson(stored, expected)));
-    }
-
-    private static boolean isSameJson(byte[] stored, byte[] expected) {
-        try {
-            return BoundedJsonParser.read(stored)
-                    .equals(ConditionChecker::compareScalars, BoundedJsonParser.read(expected));
-        } catch (SynapException e) {
-            if (e.code() != ErrorCode.MALFORMED) {
-                throw e;
-            }
-            return false;
+    private boolean isEqual(Condition.OnValue condition, Condition.Equals equals, JsonValueMatcher jsonMatcher) {
+        Bytes expected = equals.value();
+        if (!equals.isJson()) {
+            return Arrays.equals(read(condition, expected.length()), expected.toArray());
         }
-    }
-
-    private static int compareScalars(JsonNode left, JsonNode right) {
-        if (left.isNumber() && right.isNumber()) {
-            return left.decimalValue().compareTo(right.decimalValue());
-        }
-        return left.equals(right) ? 0 : 1;
+        var stored = new JsonValueMatcher.StoredValue(condition.key(), condition.field(), versionOf(condition.key()));
+        return jsonMatcher.matches(stored, bytesMax -> read(condition, bytesMax), expected);
     }
 
     private @Nullable FailedCondition checkRange(Condition.OnValue condition, Condition.Range range) {

@@ -129,8 +129,9 @@ final class TransactionRunner {
 
     /** Returns the reply, or an error in the form that a session stores. */
     private byte[] execute(CommandCall call, Transaction transaction) {
+        JsonValueMatcher jsonMatcher = new JsonValueMatcher();
         for (Condition watch : transaction.watches()) {
-            FailedCondition failed = conditions.check(watch, call.identity().permissions());
+            FailedCondition failed = conditions.check(watch, call.identity().permissions(), jsonMatcher);
             if (failed != null) {
                 return failed.toReply();
             }
@@ -138,7 +139,7 @@ final class TransactionRunner {
         admit(transaction);
         accessor.openJournal();
         try {
-            return executeSteps(call, transaction);
+            return executeSteps(call, transaction, jsonMatcher);
         } catch (SynapException e) {
             // A step can have failed only because an earlier one has missed its events.
             accessor.transaction().throwIfEventsMissing();
@@ -150,11 +151,11 @@ final class TransactionRunner {
         }
     }
 
-    private byte[] executeSteps(CommandCall call, Transaction transaction) {
+    private byte[] executeSteps(CommandCall call, Transaction transaction, JsonValueMatcher jsonMatcher) {
         JsonResultEncoder out = new JsonResultEncoder(256);
         out.beginObject().name("success").flag(true).name("results").beginArray();
         for (int index = 0; index < transaction.steps().size(); index++) {
-            FailedCondition failed = executeStep(call, transaction, index, out);
+            FailedCondition failed = executeStep(call, transaction, index, jsonMatcher, out);
             if (failed != null) {
                 accessor.transaction().throwIfEventsMissing();
                 accessor.rollBack();
@@ -177,14 +178,14 @@ final class TransactionRunner {
 
     /** Writes the step's result. Returns null unless the step is a condition that does not hold. */
     private @Nullable FailedCondition executeStep(
-            CommandCall call, Transaction transaction, int index, JsonResultEncoder out) {
+            CommandCall call, Transaction transaction, int index, JsonValueMatcher jsonMatcher, JsonResultEncoder out) {
         PlannedStep step = transaction.steps().get(index);
         try {
             switch (step) {
                 case PlannedStep.Command command -> executeCommand(call, transaction, command, out);
                 case PlannedStep.Requirement(Condition condition) -> {
                     out.beginObject().name("success").flag(true).endObject();
-                    return conditions.check(condition, call.identity().permissions());
+                    return conditions.check(condition, call.identity().permissions(), jsonMatcher);
                 }
             }
             return null;

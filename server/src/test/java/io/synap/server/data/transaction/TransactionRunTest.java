@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -151,6 +152,58 @@ final class TransactionRunTest {
             assertThat(reply.error()).startsWith(outcome + " step 1 (transaction.require): ");
         }
         assertThat(exists("written")).isEqualTo(outcome.equals("holds"));
+    }
+
+    /** Sets a key to the JSON value [1], in a text of 1 MiB. */
+    private static void setPaddedJson(String key) {
+        callAll("kv.set {'key':'" + key + "','value':'[1" + " ".repeat((1 << 20) - 3) + "]'}");
+    }
+
+    @Test
+    void manyConditionsOnOneJsonValueCountOnceTowardsTheLimit() {
+        setPaddedJson("padded");
+        List<String> steps =
+                new ArrayList<>(Collections.nCopies(998, "transaction.require {'key':'padded','equals':[1]}"));
+        steps.add("transaction.require {'key':'padded','equals':[1.0]}");
+        steps.add("transaction.require {'key':'padded','equals':[2]}");
+
+        assertThat(client.run(steps).failedCondition()).isEqualTo("{'type':'equals','key':'padded','step':999}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = "->", quoteCharacter = '"', textBlock = """
+        'key':'doc'                -> kv.set {'key':'doc','value':'[ 2 ]'}                -> 'key':'doc'
+        'key':'doc'                -> kv.setrange {'key':'doc','offset':2,'value':'2'}    -> 'key':'doc'
+        'key':'docs','field':'one' -> hash.set {'key':'docs','field':'one','value':'[ 2 ]'} -> 'key':'docs','field':'one'
+        'key':'docs','field':'one' -> transaction.require {}                              -> 'key':'docs','field':'two'
+        """)
+    void jsonMatchDoesNotCarryOverToAnotherVersionOrField(String first, String step, String second) {
+        callAll(
+                "kv.set {'key':'doc','value':'[ 1 ]'}",
+                "hash.mset {'key':'docs','fields':{'one':'[ 1 ]','two':'[ 2 ]'}}");
+
+        Reply reply = client.run(
+                "kv.set {'key':'doc','value':'[ 1 ]'}",
+                "transaction.require {" + first + ",'equals':[1]}",
+                step,
+                "transaction.require {" + second + ",'equals':[2]}");
+
+        assertThat(reply.results()).hasSize(4);
+    }
+
+    @Test
+    void transactionThatComparesTooMuchJsonIsRefusedWithoutAChange() {
+        List<String> steps = new ArrayList<>(List.of("kv.set {'key':'before-the-limit','value':1}"));
+        for (int i = 0; i < 17; i++) {
+            setPaddedJson("padded" + i);
+            steps.add("transaction.require {'key':'padded" + i + "','equals':[1]}");
+        }
+
+        assertThat(client.run(steps).error())
+                .startsWith("LIMIT_REACHED step 17 (transaction.require): ")
+                .contains("at most 16 MiB");
+        assertThat(exists("before-the-limit")).isFalse();
+        assertThat(client.run(steps.subList(0, 17)).results()).hasSize(17);
     }
 
     @Test
