@@ -37,17 +37,26 @@ final class ExportedKey {
         this.deadlineMillis = deadlineMillis;
     }
 
-    /** The line as JSON, from the replies of {@code kv.get} and {@code kv.ttl}; empty if the key is gone. */
+    /** The line of a key without a TTL, as JSON. */
+    static Value toJsonLine(Value key, Value value) {
+        return fields(key, value).build();
+    }
+
+    /** The line as JSON, with the expiry from the reply of {@code kv.ttl}; empty if the key is gone. */
     static Optional<Value> toJsonLine(Value key, Value value, Value ttl) {
-        if (value.isNull() || !ttl.get("exists").flag()) {
+        if (!ttl.get("exists").flag()) {
             return Optional.empty();
         }
         Value deadlineMillis = ttl.get("expire_at_ms");
-        CliResultBuilder fields = new CliResultBuilder().value("key", key).value("value", asText(value));
+        CliResultBuilder fields = fields(key, value);
         if (!deadlineMillis.isNull()) {
             fields.value("expire_at_ms", deadlineMillis);
         }
         return Optional.of(fields.build());
+    }
+
+    private static CliResultBuilder fields(Value key, Value value) {
+        return new CliResultBuilder().value("key", key).value("value", asText(value));
     }
 
     /** Converts a stored value to text, even if it looks like JSON. Binary values are returned unchanged. */

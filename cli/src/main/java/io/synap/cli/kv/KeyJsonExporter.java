@@ -19,9 +19,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Writes keys as lines of JSON. Stateless. */
@@ -82,17 +82,12 @@ final class KeyJsonExporter {
     /** Writes the keys of one page. Returns how many of them are not strings. */
     private static int write(SynapClient client, List<Value> keys, OutputStream target, ProgressBar progress)
             throws IOException {
-        List<CompletionStage<Value>> values = new ArrayList<>();
-        List<CompletionStage<Value>> deadlines = new ArrayList<>();
-        for (Value key : keys) {
-            values.add(client.command("kv.get", Arguments.none().bytes("key", key.bytes())));
-            deadlines.add(client.command("kv.ttl", Arguments.none().bytes("key", key.bytes())));
-        }
+        List<CompletionStage<Optional<Value>>> lines =
+                keys.stream().map(key -> readLine(client, key)).toList();
         int skipped = 0;
-        for (int i = 0; i < keys.size(); i++) {
+        for (CompletionStage<Optional<Value>> pending : lines) {
             try {
-                Optional<Value> line = ExportedKey.toJsonLine(
-                        keys.get(i), CliInvocation.await(values.get(i)), CliInvocation.await(deadlines.get(i)));
+                Optional<Value> line = CliInvocation.await(pending);
                 if (line.isPresent()) {
                     target.write((JsonValueFormatter.of(line.get()) + '\n').getBytes(StandardCharsets.UTF_8));
                     progress.advance(1);
@@ -105,5 +100,21 @@ final class KeyJsonExporter {
             }
         }
         return skipped;
+    }
+
+    /** Reads a key; empty if it is gone. Only a key with a TTL needs a second call, for the exact time of its expiry. */
+    private static CompletionStage<Optional<Value>> readLine(SynapClient client, Value key) {
+        return client.command(
+                        "kv.get", Arguments.none().bytes("key", key.bytes()).flag("version", true))
+                .thenCompose(found -> {
+                    if (found.isNull()) {
+                        return CompletableFuture.completedStage(Optional.empty());
+                    }
+                    Value value = found.get("value");
+                    return found.get("ttl_ms").isNull()
+                            ? CompletableFuture.completedStage(Optional.of(ExportedKey.toJsonLine(key, value)))
+                            : client.command("kv.ttl", Arguments.none().bytes("key", key.bytes()))
+                                    .thenApply(ttl -> ExportedKey.toJsonLine(key, value, ttl));
+                });
     }
 }

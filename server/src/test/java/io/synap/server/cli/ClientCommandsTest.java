@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -245,6 +246,23 @@ final class ClientCommandsTest {
             {"a": [1]}
             """);
         assertThat(synap.printed("kv ttl text", "")).matches(ALMOST_AN_HOUR);
+    }
+
+    @Test
+    void exportHasTheExactValuesAndExpiryTimesOfTheImport() {
+        String large = "x".repeat(1 << 20);
+        List<String> lines = Stream.of(
+                        "{'key':'empty','value':''}",
+                        "{'key':'null','value':'null'}",
+                        "{'key':'number','value':'1.0','expire_at_ms':4000000000001}",
+                        "{'key_base64':'/w==','value_base64':'/wA=','expire_at_ms':4000000000002}",
+                        "{'key':'large','value':'" + large + "'}",
+                        "{'key':'large-expiring','value':'" + large + "','expire_at_ms':4000000000003}")
+                .map(line -> line.replace('\'', '"'))
+                .toList();
+        assertThat(synap.printed("kv import -q", String.join("\n", lines))).isEmpty();
+
+        assertThat(synap.printed("kv export -q", "").lines()).containsExactlyInAnyOrderElementsOf(lines);
     }
 
     @Test
