@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The writer thread drains the ring buffer into the current segment. Under {@link FsyncPolicy#ALWAYS} it also syncs,
  * as a group commit: everything appended during one fsync shares the next one. Under the other policies a separate
- * thread syncs, and an event loop may {@linkplain #endBatchOrWriteInline write a small batch itself}.
+ * thread syncs, and an appending thread may {@linkplain #endBatchOrWriteInline write a small batch itself}.
  *
  * <p>A <em>log position</em> counts the bytes appended since the process started, and is not stored. A record is
  * {@link #appended}, then {@link #written}, and then {@link #synced}. Under ALWAYS it is {@link #committed} when it is

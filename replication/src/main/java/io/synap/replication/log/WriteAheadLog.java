@@ -46,8 +46,8 @@ public interface WriteAheadLog {
     void endBatch();
 
     /**
-     * As {@link #endBatch}, but the calling thread may write a small batch itself. Only for the server's own event
-     * loops: an interrupt during the write would close the log's file.
+     * As {@link #endBatch}, but the calling thread may write a small batch itself. Only for threads that nothing
+     * interrupts, such as the server's own event loops: an interrupt during the write would close the log's file.
      */
     default void endBatchOrWriteInline() {
         endBatch();

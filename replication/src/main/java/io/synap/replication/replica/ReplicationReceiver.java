@@ -252,6 +252,8 @@ public final class ReplicationReceiver implements Closeable {
 
     /** Handles a bounded number of messages, and acknowledges them. Returns the delay for {@link #step}. */
     private long receiveAndAcknowledge(ReplicationChannel primaryChannel) throws IOException {
+        // The link may not read its socket during a step, so the time of a slow step does not count as silence.
+        long startNanos = clocks.nanos().getAsLong();
         int messagesLeft = MESSAGES_PER_STEP;
         try {
             while (messagesLeft > 0 && applyRecords()) {
@@ -273,10 +275,10 @@ public final class ReplicationReceiver implements Closeable {
             }
         } finally {
             // Reads of the replayed records wait for the log, also if the link has failed.
-            storage.log().endBatch();
+            storage.log().endBatchOrWriteInline();
         }
         sendAckIfDue(primaryChannel);
-        if (clocks.nanos().getAsLong() - lastReceivedNanos > ReplicationSender.SILENCE_NANOS_MAX) {
+        if (startNanos - lastReceivedNanos > ReplicationSender.SILENCE_NANOS_MAX) {
             throw new IOException("it does not answer");
         }
         return messagesLeft == 0 ? 0 : HEARTBEAT_NANOS;

@@ -332,6 +332,11 @@ public final class ReplicationSender implements Closeable {
         }
     }
 
+    /** Whether the replica was admitted, and receives the log. */
+    public boolean isStreaming() {
+        return tailer != null;
+    }
+
     /** Whether the final message was sent, so that the connection must be closed. */
     public boolean isFinished() {
         return isFinished;

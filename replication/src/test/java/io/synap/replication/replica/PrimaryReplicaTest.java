@@ -65,6 +65,28 @@ class PrimaryReplicaTest {
     }
 
     @Test
+    void slowReplayDoesNotCountAsSilenceOfThePrimary() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(2, /* stepped= */ true)) {
+            pair.primary.set(1, "first", text(1));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            // Both records are sent within the announcement interval, so no message follows the second one.
+            pair.primary.set(2, "second", text(2));
+            pair.primary.log().step();
+            var _ = pair.stepSender();
+            var _ = pair.follower.step();
+            pair.primary.set(3, "third", text(3));
+            pair.primary.log().step();
+            var _ = pair.stepSender();
+            pair.replayNanos = 2 * ReplicationSender.SILENCE_NANOS_MAX;
+
+            var _ = pair.follower.step();
+
+            assertThat(pair.isSame()).isTrue();
+            assertThat(pair.follower.status().stage()).isEqualTo(PrimaryStatus.Stage.STREAMING);
+        }
+    }
+
+    @Test
     void lagCountsOperationsNotAcknowledgedByReplica() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(3)) {
             pair.primary.set(1, "first", text(1));

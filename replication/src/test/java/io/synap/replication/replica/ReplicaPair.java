@@ -54,6 +54,9 @@ final class ReplicaPair implements AutoCloseable {
     /** Whether the replica's data can be shown. */
     boolean shown;
 
+    /** How far the replay of each record advances the monotonic clock. */
+    long replayNanos;
+
     int copies;
     /** The monotonic clock. Only steps and the test advance it. */
     private final AtomicLong nanos = new AtomicLong(System.nanoTime());
@@ -262,6 +265,7 @@ final class ReplicaPair implements AutoCloseable {
                 replica.state().replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
             }
             replica.log().append(record);
+            pass(replayNanos);
         }
 
         @Override

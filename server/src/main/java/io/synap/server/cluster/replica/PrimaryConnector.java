@@ -1,7 +1,6 @@
 package io.synap.server.cluster.replica;
 
 import io.netty.handler.ssl.NotSslRecordException;
-import io.synap.replication.replica.ReplicationLink;
 import io.synap.server.core.tls.PeerTls;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -32,13 +31,13 @@ final class PrimaryConnector implements AutoCloseable {
         this.client = vertx.createNetClient(options);
     }
 
-    ReplicationLink connect() throws IOException {
-        Promise<ReplicationLink> opened = Promise.promise();
+    TcpReplicationLink connect() throws IOException {
+        Promise<TcpReplicationLink> opened = Promise.promise();
         // Connect on an event loop, so that the link is created before the socket can read anything.
         vertx.getOrCreateContext()
                 .runOnContext(loop -> Future.succeededFuture()
                         .compose(start -> client.connect(options()))
-                        .<ReplicationLink>map(TcpReplicationLink::new)
+                        .map(TcpReplicationLink::new)
                         .recover(failure -> Future.failedFuture(explainTlsFailure(failure)))
                         .onComplete(opened));
         try {

@@ -4,6 +4,7 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaCallbacks;
 import io.synap.replication.replica.ReplicaOptions;
 import io.synap.replication.replica.ReplicationClocks;
@@ -11,10 +12,12 @@ import io.synap.replication.replica.ReplicationReceiver;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Replicates from the primary on a dedicated thread, and applies the received records to the node. Thread-safe. */
 final class PrimaryLink {
@@ -26,6 +29,9 @@ final class PrimaryLink {
     private final ReplicationReceiver receiver;
     private final ReplicationThread thread;
     private volatile ClientPorts clientPorts = new ClientPorts(0, 0);
+
+    /** The current connection, until it streams the log. Confined to the replication thread. */
+    private @Nullable TcpReplicationLink newLink;
 
     /**
      * Creates the link, without starting it.
@@ -46,13 +52,29 @@ final class PrimaryLink {
         this.address = PeerAddress.parse(options.replicaOf().primary());
         this.connector = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address);
         this.receiver = new ReplicationReceiver(
-                storage, new Replica(), options, clocks, connector::connect, node.role() == ReplicationRole.REPLICA);
-        this.thread = new ReplicationThread("synap-follower", receiver::step, receiver::close);
+                storage, new Replica(), options, clocks, this::connect, node.role() == ReplicationRole.REPLICA);
+        this.thread = new ReplicationThread("synap-follower", this::step, receiver::close);
         storage.log().onSynced(position -> wake());
     }
 
     void start() {
         thread.start();
+    }
+
+    private TcpReplicationLink connect() throws IOException {
+        TcpReplicationLink link = connector.connect();
+        newLink = link;
+        return link;
+    }
+
+    private long step() {
+        long delayNanos = receiver.step();
+        TcpReplicationLink link = newLink;
+        if (link != null && receiver.status().stage() == PrimaryStatus.Stage.STREAMING) {
+            newLink = null;
+            thread.takeOverIo(link, dependencies.vertx());
+        }
+        return delayNanos;
     }
 
     private void wake() {

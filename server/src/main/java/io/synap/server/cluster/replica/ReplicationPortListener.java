@@ -104,6 +104,7 @@ final class ReplicationPortListener {
     }
 
     private void onConnect(NetSocket socket) {
+        threads.removeIf(ReplicationThread::hasEnded);
         TcpReplicationLink link = new TcpReplicationLink(socket);
         ReplicationStorage currentStorage = storage;
         ReplicaRegistry registry = replicas;
@@ -116,15 +117,25 @@ final class ReplicationPortListener {
         random.nextBytes(nonce);
         ReplicationSender sender = new ReplicationSender(currentStorage, registry, options(), clocks, link, nonce);
         ReplicationThread[] threadHolder = new ReplicationThread[1];
-        // The step function returns the delay until its next call, or -1 to end the thread.
         ReplicationThread thread = new ReplicationThread(
-                "synap-replica " + link.peer(),
-                () -> sender.isFinished() ? -1 : sender.step(),
-                () -> closeSender(sender, threadHolder[0]));
+                "synap-replica " + link.peer(), () -> step(sender, link, threadHolder[0]), () -> closeSender(sender));
         threadHolder[0] = thread;
         threads.add(thread);
         link.onChange(thread::wake);
         thread.start();
+    }
+
+    /** Returns the delay until the next step, or -1 to end the thread. */
+    private long step(ReplicationSender sender, TcpReplicationLink link, ReplicationThread thread) throws IOException {
+        if (sender.isFinished()) {
+            return -1;
+        }
+        boolean wasStreaming = sender.isStreaming();
+        long delayNanos = sender.step();
+        if (!wasStreaming && sender.isStreaming()) {
+            thread.takeOverIo(link, dependencies.vertx());
+        }
+        return delayNanos;
     }
 
     /**
@@ -163,8 +174,7 @@ final class ReplicationPortListener {
                 wake);
     }
 
-    private void closeSender(ReplicationSender sender, ReplicationThread thread) {
-        threads.remove(thread);
+    private static void closeSender(ReplicationSender sender) {
         try {
             sender.close();
         } catch (IOException e) {
@@ -184,6 +194,8 @@ final class ReplicationPortListener {
     }
 
     void close() {
+        // The threads end first, because Vert.x cannot close a socket whose event loop ends at the same time.
+        setPaused(true);
         NetServer netServer = server;
         if (netServer != null) {
             var _ = netServer.close();
@@ -191,6 +203,5 @@ final class ReplicationPortListener {
         if (storage != null) {
             storage.log().removeOnReadable(wake);
         }
-        setPaused(true);
     }
 }

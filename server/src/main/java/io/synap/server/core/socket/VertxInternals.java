@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -48,6 +49,11 @@ public final class VertxInternals {
 
     public static EventLoopGroup eventLoops(Vertx vertx) {
         return ((VertxInternal) vertx).nettyEventLoopGroup();
+    }
+
+    /** Creates the selectors for further event loops that can serve the sockets of this instance. */
+    public static IoHandlerFactory ioHandlers(Vertx vertx) {
+        return ((VertxInternal) vertx).transport().ioHandlerFactory();
     }
 
     public static EventLoop eventLoop(Context context) {
