@@ -98,7 +98,7 @@ final class EventLoopFactory {
 
     /**
      * Computes the maximum number of client connections, and stores it as the process-wide {@link ConnectionLimit}.
-     * File descriptors are reserved for change feed catch-ups, log segments and the cluster.
+     * File descriptors are reserved for change feed catch-ups, log segments, replication and the cluster.
      *
      * @param extraFiles further file descriptors that will be opened
      */
@@ -106,7 +106,9 @@ final class EventLoopFactory {
         long segments = Math.min(
                 OPEN_SEGMENTS_MAX, UNSYNCED_BYTES_MAX / config.persistence().segmentBytes());
         int memberFiles = config.cluster().enabled() ? MEMBER_FILES : 0;
-        int capacity = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + memberFiles + extraFiles);
+        // One more event loop serves the link to this server's own primary.
+        int replicationFiles = (ConnectionLimit.REPLICA_LOOPS_MAX + 1) * FILES_PER_LOOP;
+        int capacity = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + memberFiles + replicationFiles + extraFiles);
         if (capacity < 1 && configuredClients(config) > 0) {
             throw new IOException(
                     "the limit of open files allows no clients; raise it, for example with ulimit -n 1024");

@@ -7,6 +7,7 @@ import io.synap.replication.replica.ReplicationSecret;
 import io.synap.replication.replica.ReplicationSender;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.server.config.ReplicationConfig;
+import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.PortBindAwaiter;
 import io.synap.server.core.socket.SharedEphemeralPorts;
@@ -132,7 +133,7 @@ final class ReplicationPortListener {
         }
         boolean wasStreaming = sender.isStreaming();
         long delayNanos = sender.step();
-        if (!wasStreaming && sender.isStreaming()) {
+        if (!wasStreaming && sender.isStreaming() && threads.size() <= ConnectionLimit.REPLICA_LOOPS_MAX) {
             thread.takeOverIo(link, dependencies.vertx());
         }
         return delayNanos;

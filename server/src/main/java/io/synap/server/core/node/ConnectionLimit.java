@@ -16,6 +16,12 @@ public final class ConnectionLimit {
      */
     static final int RESERVED_FILES = 48;
 
+    /**
+     * The links to replicas that get an event loop of their own, for which file descriptors are reserved. Further links
+     * share one.
+     */
+    public static final int REPLICA_LOOPS_MAX = 4;
+
     /** The estimated heap of one connection. */
     private static final long HEAP_BYTES_PER_CONNECTION = 8 << 10;
 
