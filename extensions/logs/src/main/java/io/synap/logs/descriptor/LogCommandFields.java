@@ -133,7 +133,7 @@ public final class LogCommandFields {
             FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The reply in the shipper's protocol.");
 
     static final FieldSchema SUBSCRIPTION_RESPONSE =
-            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The confirmation, with the id of the subscription.");
+            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The confirmation.");
 
     static final FieldSchema RECORD_SELECTION =
             FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);

@@ -238,7 +238,7 @@ public final class LogSearchDescriptors {
             .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .rateLimitedAs(RateLimitClass.EXPENSIVE)
-            .returns(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(LogCommandFields.SUBSCRIPTION_RESPONSE)
             .with(CommandTrait.ON_MEMBER);
 
     private LogSearchDescriptors() {}
