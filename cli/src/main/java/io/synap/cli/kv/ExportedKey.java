@@ -15,7 +15,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -42,17 +41,9 @@ final class ExportedKey {
         return fields(key, value).build();
     }
 
-    /** The line as JSON, with the expiry from the reply of {@code kv.ttl}; empty if the key is gone. */
-    static Optional<Value> toJsonLine(Value key, Value value, Value ttl) {
-        if (!ttl.get("exists").flag()) {
-            return Optional.empty();
-        }
-        Value deadlineMillis = ttl.get("expire_at_ms");
-        CliResultBuilder fields = fields(key, value);
-        if (!deadlineMillis.isNull()) {
-            fields.value("expire_at_ms", deadlineMillis);
-        }
-        return Optional.of(fields.build());
+    /** The line of a key that expires, as JSON. */
+    static Value toJsonLine(Value key, Value value, Value deadlineMillis) {
+        return fields(key, value).value("expire_at_ms", deadlineMillis).build();
     }
 
     private static CliResultBuilder fields(Value key, Value value) {

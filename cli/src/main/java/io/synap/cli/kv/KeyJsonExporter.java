@@ -113,8 +113,19 @@ final class KeyJsonExporter {
                     Value value = found.get("value");
                     return found.get("ttl_ms").isNull()
                             ? CompletableFuture.completedStage(Optional.of(ExportedKey.toJsonLine(key, value)))
-                            : client.command("kv.ttl", Arguments.none().bytes("key", key.bytes()))
-                                    .thenApply(ttl -> ExportedKey.toJsonLine(key, value, ttl));
+                            : addExpiry(client, key, value);
+                });
+    }
+
+    /** A key that has lost its TTL meanwhile is read again, because its former value must not be exported without one. */
+    private static CompletionStage<Optional<Value>> addExpiry(SynapClient client, Value key, Value value) {
+        return client.command("kv.ttl", Arguments.none().bytes("key", key.bytes()))
+                .thenCompose(ttl -> {
+                    Value deadlineMillis = ttl.get("expire_at_ms");
+                    return deadlineMillis.isNull()
+                            ? readLine(client, key)
+                            : CompletableFuture.completedStage(
+                                    Optional.of(ExportedKey.toJsonLine(key, value, deadlineMillis)));
                 });
     }
 }

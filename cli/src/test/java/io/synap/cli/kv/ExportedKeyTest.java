@@ -16,10 +16,7 @@ final class ExportedKeyTest {
     @Test
     void keyValueAndExpirySurviveExportToAJsonLineAndImport() {
         Value line = ExportedKey.toJsonLine(
-                        new Value.Text("k"),
-                        new Value.Json("{\"a\": 1}"),
-                        JsonValueParser.parse("{\"exists\":true,\"expire_at_ms\":1900000000000}"))
-                .orElseThrow();
+                new Value.Text("k"), new Value.Json("{\"a\": 1}"), JsonValueParser.parse("1900000000000"));
         String text = JsonValueFormatter.of(line);
         assertThat(text).isEqualTo("{\"key\":\"k\",\"value\":\"{\\\"a\\\": 1}\",\"expire_at_ms\":1900000000000}");
         assertThat(ExportedKey.parse(text).arguments())
@@ -28,13 +25,6 @@ final class ExportedKeyTest {
                         .bytes("key", new byte[] {'k'})
                         .bytes("value", "{\"a\": 1}".getBytes(StandardCharsets.UTF_8))
                         .integer("expire_at_ms", 1_900_000_000_000L));
-    }
-
-    @Test
-    void keyExpiringBetweenValueReadAndTtlReadIsOmittedFromExport() {
-        Value gone = JsonValueParser.parse("{\"exists\":false,\"expire_at_ms\":null}");
-        assertThat(ExportedKey.toJsonLine(new Value.Text("k"), new Value.Text("v"), gone))
-                .isEmpty();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -263,6 +264,33 @@ final class ClientCommandsTest {
         assertThat(synap.printed("kv import -q", String.join("\n", lines))).isEmpty();
 
         assertThat(synap.printed("kv export -q", "").lines()).containsExactlyInAnyOrderElementsOf(lines);
+    }
+
+    @Test
+    void exportGivesAnExpiringValueItsExpiryWhileTheKeyIsOverwritten() throws IOException {
+        int keys = 300;
+        try (RespClient writer = new RespClient(server.respPort())) {
+            for (int round = 0; round < 10; round++) {
+                CompletableFuture<String> export =
+                        CompletableFuture.supplyAsync(() -> synap.printed("kv export -q", ""));
+                while (!export.isDone()) {
+                    setAll(writer, keys, "expiring", "EX", "1000");
+                    setAll(writer, keys, "permanent");
+                }
+                assertThat(export.join().lines()).noneMatch(line -> line.endsWith("\"expiring\"}"));
+            }
+        }
+    }
+
+    private static void setAll(RespClient writer, int keys, String... arguments) throws IOException {
+        for (int key = 0; key < keys; key++) {
+            writer.send(Stream.concat(Stream.of("SET", "key" + key), Stream.of(arguments))
+                    .toArray(String[]::new));
+        }
+        writer.flush();
+        for (int key = 0; key < keys; key++) {
+            assertThat(writer.receive()).isEqualTo("OK");
+        }
     }
 
     @Test
