@@ -130,8 +130,7 @@ public final class LogSearchDescriptors {
     private static final String TAIL_FROM = "Where to start: next, first or a receipt time. The default is next.";
     private static final FieldSchema TAIL_SELECTION =
             RECORD_SELECTION.map(each -> each.name().equals(FROM.name()) ? each.about(TAIL_FROM) : each);
-    public static final FieldSchema TAIL_QUERY = FieldSchema.of(
-                    TAIL_SELECTION, optional(ExtensionCommandFields.CURSOR))
+    public static final FieldSchema TAIL_QUERY = FieldSchema.of(TAIL_SELECTION, optional(ExtensionCommandFields.CURSOR))
             .withFilters();
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
