@@ -108,7 +108,8 @@ final class EventLoopFactory {
         int memberFiles = config.cluster().enabled() ? MEMBER_FILES : 0;
         // One more event loop serves the link to this server's own primary.
         int replicationFiles = (ConnectionLimit.REPLICA_LOOPS_MAX + 1) * FILES_PER_LOOP;
-        int capacity = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + memberFiles + replicationFiles + extraFiles);
+        int capacity = ConnectionLimit.measure(
+                config.feed().catchUpsMax() + segments + memberFiles + replicationFiles + extraFiles);
         if (capacity < 1 && configuredClients(config) > 0) {
             throw new IOException(
                     "the limit of open files allows no clients; raise it, for example with ulimit -n 1024");

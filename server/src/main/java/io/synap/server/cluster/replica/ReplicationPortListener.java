@@ -105,7 +105,6 @@ final class ReplicationPortListener {
     }
 
     private void onConnect(NetSocket socket) {
-        threads.removeIf(ReplicationThread::hasEnded);
         TcpReplicationLink link = new TcpReplicationLink(socket);
         ReplicationStorage currentStorage = storage;
         ReplicaRegistry registry = replicas;
@@ -122,6 +121,7 @@ final class ReplicationPortListener {
                 "synap-replica " + link.peer(), () -> step(sender, link, threadHolder[0]), () -> closeSender(sender));
         threadHolder[0] = thread;
         threads.add(thread);
+        var _ = thread.ended().thenRun(() -> threads.remove(thread));
         link.onChange(thread::wake);
         thread.start();
     }

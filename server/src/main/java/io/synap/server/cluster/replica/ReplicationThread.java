@@ -6,6 +6,8 @@ import io.synap.protocol.thread.Threads;
 import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ final class ReplicationThread {
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final Thread thread;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean woken;
     private volatile boolean waiting;
     private volatile boolean closed;
@@ -125,6 +128,7 @@ final class ReplicationThread {
                     var _ = loop.runNow();
                 }
             }
+            ended.complete(null);
         }
     }
 
@@ -154,8 +158,9 @@ final class ReplicationThread {
         }
     }
 
-    boolean hasEnded() {
-        return thread.getState() == Thread.State.TERMINATED;
+    /** Completes when the thread has sent its last frames and closed its event loop. */
+    CompletionStage<Void> ended() {
+        return ended;
     }
 
     /** Stops after the current step, and joins the thread unless called from it. */

@@ -137,7 +137,7 @@ class ReplicationThreadTest {
 
         assertPeerReceives(MANY_FRAMES);
         assertThat(peer.getInputStream().read()).isEqualTo(-1);
-        Eventually.until(thread::hasEnded);
+        Eventually.until(thread.ended().toCompletableFuture()::isDone);
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The server reserves file descriptors for its own use, however many clients connect. */
 @Tag("ci")
 class OpenFilesTest {
-    private static final int FILES_MAX = 400;
+    private static final int FILES_MAX = 440;
     private static final String FULL = "ERR max number of clients reached";
 
     @TempDir
