@@ -20,6 +20,7 @@ import java.security.SecureRandom;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,6 +45,7 @@ final class ReplicationPortListener {
     private final Supplier<String> replicationChain;
 
     private final Set<ReplicationThread> threads = ConcurrentHashMap.newKeySet();
+    private final Semaphore freeLoops = new Semaphore(ConnectionLimit.REPLICA_LOOPS_MAX);
     private final Runnable wake = this::wakeThreads;
 
     private @Nullable NetServer server;
@@ -133,7 +135,8 @@ final class ReplicationPortListener {
         }
         boolean wasStreaming = sender.isStreaming();
         long delayNanos = sender.step();
-        if (!wasStreaming && sender.isStreaming() && threads.size() <= ConnectionLimit.REPLICA_LOOPS_MAX) {
+        if (!wasStreaming && sender.isStreaming() && freeLoops.tryAcquire()) {
+            var _ = thread.ended().thenRun(freeLoops::release);
             thread.takeOverIo(link, dependencies.vertx());
         }
         return delayNanos;
