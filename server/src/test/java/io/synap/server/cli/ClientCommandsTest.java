@@ -267,7 +267,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void exportGivesAnExpiringValueItsExpiryWhileTheKeyIsOverwritten() throws IOException {
+    void exportGivesAnExpiringValueItsExpiryWhileTheKeyIsOverwrittenOrExpires() throws IOException {
         int keys = 300;
         try (RespClient writer = new RespClient(server.respPort())) {
             for (int round = 0; round < 10; round++) {
@@ -276,6 +276,7 @@ final class ClientCommandsTest {
                 while (!export.isDone()) {
                     setAll(writer, keys, "expiring", "EX", "1000");
                     setAll(writer, keys, "permanent");
+                    setAll(writer, keys, "expiring", "PX", "2");
                 }
                 assertThat(export.join().lines()).noneMatch(line -> line.endsWith("\"expiring\"}"));
             }
