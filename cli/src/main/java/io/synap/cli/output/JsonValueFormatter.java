@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Writes values as JSON. Stateless. Bytes that are not text are written as {@code {"encoding":"base64","value_base64":"…"}},
@@ -16,6 +17,7 @@ import java.util.Map;
  */
 public final class JsonValueFormatter {
     private static final JsonFactory FACTORY = new JsonFactory();
+    private static final Pattern C1_CONTROLS = Pattern.compile("[\\x80-\\x9f]");
 
     private JsonValueFormatter() {}
 
@@ -27,21 +29,11 @@ public final class JsonValueFormatter {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return escapeC1Controls(text.toString());
-    }
-
-    /** JSON allows C1 control characters in strings, but a terminal could interpret them. */
-    private static String escapeC1Controls(String json) {
-        StringBuilder escaped = new StringBuilder();
-        int copied = 0;
-        for (int i = 0; i < json.length(); i++) {
-            char each = json.charAt(i);
-            if (each >= 0x80 && each <= 0x9f) {
-                escaped.append(json, copied, i).append(String.format(Locale.ROOT, "\\u%04X", (int) each));
-                copied = i + 1;
-            }
-        }
-        return copied == 0 ? json : escaped.append(json, copied, json.length()).toString();
+        // JSON allows C1 control characters in strings, but a terminal could interpret them.
+        return C1_CONTROLS
+                .matcher(text.toString())
+                .replaceAll(match -> String.format(
+                        Locale.ROOT, "\\\\u%04X", (int) match.group().charAt(0)));
     }
 
     private static void write(JsonGenerator out, Value value) throws IOException {
