@@ -28,7 +28,7 @@ final class ReplicationThread {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** How long a thread that ends by itself continues to send the last frames, which can contain a refusal. */
+    /** The linger timeout: after its last step, the thread flushes pending frames, which can contain a refusal. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final Thread thread;
