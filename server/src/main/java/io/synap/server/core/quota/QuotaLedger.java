@@ -36,7 +36,7 @@ public final class QuotaLedger {
     /** Guarded by this. */
     private final LimiterTable<Long, ClusterBucket> buckets;
 
-    /** The buckets of the table that have something to report, oldest first. Guarded by this. */
+    /** The buckets that have something to report, oldest first. Guarded by this. */
     private final LinkedHashSet<ClusterBucket> unreported = new LinkedHashSet<>();
 
     /** @param costMax the cost of the most expensive request */
@@ -58,10 +58,9 @@ public final class QuotaLedger {
         unreported.remove(bucket);
     }
 
+    /** Also takes an evicted bucket: another thread can evict a full one between a request's lookup and its charge. */
     synchronized void enqueue(ClusterBucket bucket) {
-        if (!bucket.isEvicted()) {
-            unreported.add(bucket);
-        }
+        unreported.add(bucket);
     }
 
     /** The tokens spent on this node since the last call; empty if none. Clients that do not fit are first in the next report. */

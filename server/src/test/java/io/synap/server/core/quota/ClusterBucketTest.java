@@ -73,8 +73,17 @@ final class ClusterBucketTest {
 
         lookUpAnotherClient();
         assertThat(bucket.isEvicted()).isTrue();
+    }
+
+    @Test
+    void chargeIsReportedIfTheBucketWasEvictedAfterItsLookup() {
+        ClusterBucket bucket = ledger.of(CLIENT);
+        lookUpAnotherClient();
+        assertThat(bucket.isEvicted()).isTrue();
+
         assertThat(bucket.tryConsume(1)).isTrue();
-        assertThat(ledger.report()).isEmpty();
+
+        assertThat(ledger.report()).isEqualTo(report(1));
     }
 
     @Test
