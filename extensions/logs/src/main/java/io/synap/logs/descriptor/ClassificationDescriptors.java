@@ -83,7 +83,7 @@ public final class ClassificationDescriptors {
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .notCallableByName()
             .takes(optional(BUILT_IN))
-            .returns(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(FieldSchema.ofValue(ANY, "The rules as a YAML file."))
             .route(CommandRoute.get(PROJECT_PATH + "/classes/rules.yaml").produces("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
