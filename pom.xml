@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.synap</groupId>
   <artifactId>synap</artifactId>
-  <version>1.2.0</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
   <name>Synap</name>
   <description>Key-value, queues, event streams and pub/sub in one durable server.</description>

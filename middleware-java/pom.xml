@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.synap</groupId>
     <artifactId>synap</artifactId>
-    <version>1.2.0</version>
+    <version>2.0.0</version>
   </parent>
   <artifactId>synap-middleware</artifactId>
   <name>Synap middleware</name>

@@ -16,7 +16,7 @@
     <dependency>
       <groupId>io.synap</groupId>
       <artifactId>synap-client</artifactId>
-      <version>1.2.0</version>
+      <version>2.0.0</version>
     </dependency>
   </dependencies>
 </project>

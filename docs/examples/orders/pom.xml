@@ -18,7 +18,7 @@
       <dependency>
         <groupId>io.synap</groupId>
         <artifactId>synap-bom</artifactId>
-        <version>1.2.0</version>
+        <version>2.0.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
