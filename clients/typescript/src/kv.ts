@@ -1,8 +1,15 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
+import { SynapError, invalid } from './errors.js';
 import { type Fields, asBytes, asJson, asText, camel, field, only, orIf, snake, sumOf, valueOf } from './fields.js';
+import { jsonOf, memberOf, partsOf } from './sources.js';
 import type { Handler, SubscribeOptions, Subscription } from './subscription.js';
 import { exactJson, stored } from './values.js';
+
+/** The server serves no other client while it reads a batch, whose values can be large. */
+const KEYS_PER_MGET = 100;
+const KEYS_PER_ROUND = 500;
+const BATCH_LIMIT_CODES = /^(REPLY_TOO_LARGE|BODY_TOO_LARGE|OVERLOADED|INVALID_ARGUMENT)$/;
 
 export interface SetOptions {
   ttlMs?: number;
@@ -66,6 +73,14 @@ export class Kv {
   async getJson<T = unknown>(key: string, call?: CommandOptions): Promise<T | null> {
     const entry = await this.#read(key, call);
     return entry && asJson<T>(entry.value, this.#synap.exactValues);
+  }
+
+  /** Returns the texts of the keys that exist. The values can be from different moments. */
+  async getAll(keys: readonly string[], call?: CommandOptions): Promise<Record<string, string>> {
+    if (typeof keys === 'string') throw invalid('the keys must be an array, not a string');
+    const distinct = [...new Set(keys)];
+    const texts = await this.textsOf(distinct, call);
+    return Object.fromEntries(distinct.map((key, index) => [key, texts[index]]).filter(([, text]) => text !== null));
   }
 
   async set(
@@ -153,8 +168,47 @@ export class Kv {
     return this.#synap.subscribe('kv.watch', args, only('change', convert, handler), common);
   }
 
+  /** Returns the result of `get` for each key. */
+  protected async textsOf(keys: string[], call?: CommandOptions): Promise<(string | null)[]> {
+    const texts: (string | null)[] = [];
+    for (const round of batchesOf(keys, KEYS_PER_ROUND)) {
+      const batches = batchesOf(round, KEYS_PER_MGET).map((batch) => this.#readBatch(batch, call));
+      texts.push(...(await Promise.all(batches)).flat());
+    }
+    return texts;
+  }
+
+  /** Reads a key on its own if `kv.mget` is ambiguous about it, or if the batch exceeds a limit. */
+  async #readBatch(keys: string[], call?: CommandOptions): Promise<(string | null)[]> {
+    const texts = await this.#synap.command<MgetReply>('kv.mget', { keys }, call).then(textsOfMget, (error) => {
+      if (error instanceof SynapError && BATCH_LIMIT_CODES.test(error.code)) return [];
+      throw error;
+    });
+    return Promise.all(keys.map((key, index) => texts[index] ?? this.get(key, call)));
+  }
+
   async #read(key: string, call?: CommandOptions): Promise<{ value: string | Uint8Array; version: number } | null> {
     const entry = await this.#synap.command<Fields | null>('kv.get', { key, version: true }, call);
     return entry && { value: valueOf('value', entry) as string | Uint8Array, version: entry.version as number };
   }
+}
+
+type MgetReply = { values: unknown[] };
+
+/**
+ * `kv.mget` embeds a value that is JSON unchanged, so the reply contains its text. Two answers are ambiguous, and
+ * become `undefined`: null can be a missing key or the text "null", and an object with `value_base64` can be bytes or
+ * such JSON.
+ */
+function textsOfMget(reply: MgetReply): (string | undefined)[] {
+  let sources: string[] | undefined;
+  return reply.values.map((value, index) => {
+    if (typeof value === 'string') return value;
+    if (value === null || (typeof value === 'object' && 'value_base64' in value)) return undefined;
+    return (sources ??= partsOf(memberOf(jsonOf(reply), 'values')))[index];
+  });
+}
+
+function batchesOf(keys: string[], size: number): string[][] {
+  return Array.from({ length: Math.ceil(keys.length / size) }, (_, at) => keys.slice(at * size, (at + 1) * size));
 }

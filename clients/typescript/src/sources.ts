@@ -5,20 +5,20 @@ import { decodeJson, endOfString } from './json.js';
 export type Source = () => string;
 
 /** The reply of a command; that of `stream.get` is itself an event. */
-type Payload = { data?: unknown; stream_id?: string };
+type Payload = { data?: unknown; stream_id?: string; values?: unknown };
 
 const SOURCES = new WeakMap<object, Source>();
 
 /**
- * Parses a message of the server, and remembers the text of its events. The server writes stored JSON unchanged, so
- * that text has the stored bytes.
+ * Parses a message of the server, and remembers the text of its events or values. The server writes stored JSON
+ * unchanged, so that text has the stored bytes.
  */
 export function parseMessage(text: string, exact: boolean | undefined): unknown {
   const message = Object(decodeJson(text, exact)) as { subscription?: string; payload?: Payload };
   const events = message.payload?.data;
   if (message.subscription !== undefined) {
     SOURCES.set(message, () => text);
-  } else if (events !== undefined && message.payload?.stream_id !== undefined) {
+  } else if (message.payload?.values || (events !== undefined && message.payload?.stream_id !== undefined)) {
     SOURCES.set(message.payload, () => memberOf(text, 'payload'));
   } else if (Array.isArray(events)) {
     let texts: string[] | undefined;
@@ -50,7 +50,7 @@ export function memberOf(object: string, name: string): string {
 }
 
 /** The texts of the elements of a JSON array, or of the members of an object. */
-function partsOf(text: string): string[] {
+export function partsOf(text: string): string[] {
   const parts: string[] = [];
   for (let at = 0, depth = 0, start = 1; at < text.length; at++) {
     const character = text[at];

@@ -29,6 +29,13 @@ export interface ConditionOptions {
 
 type CollectionSteps<C> = Omit<C, 'scan'>;
 
+/** A step cannot wait for one reply before it sends the next request, so each key is a step of its own. */
+class KvSteps extends Kv {
+  protected override textsOf(keys: string[], call?: CommandOptions): Promise<(string | null)[]> {
+    return Promise.all(keys.map((key) => this.get(key, call)));
+  }
+}
+
 /** The steps that start, cancel and complete jobs. */
 export interface JobSteps extends Pick<Jobs, 'run' | 'cancel'> {
   /** In the job's handler: acknowledges the job with this result. The worker ignores the handler's return value. */
@@ -85,7 +92,7 @@ export class Transaction {
   private constructor(synap: SynapCore) {
     this.#synap = synap;
     const core = { exactValues: synap.exactValues, command: this.#add } as SynapCore;
-    this.kv = this.#tracked(new Kv(core));
+    this.kv = this.#tracked(new KvSteps(core));
     this.hashes = this.#tracked(new Hashes(core));
     this.lists = this.#tracked(new Lists(core));
     this.sets = this.#tracked(new Sets(core));

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { type ChannelMessage, type KeyEvent, type LogRecord, parseJson, path, stringifyJson } from '../src/index.js';
 import { all, client, failure, name, range } from './support.js';
 
@@ -23,6 +23,29 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
       await kv.setJson(key, value);
       expect(await kv.getJson(key)).toEqual(value);
     }
+  });
+
+  test('getAll returns the stored texts of the keys that exist', async () => {
+    const [{ kv }, key] = [client({ transport }), name()];
+    const json = ['null', '{ "a": [1.50, "]"],\n"b": 1e3 }', '-0', 'false', `${LARGE}`, '[]', ' [1] ', '"quoted"'];
+    const texts = [...json, '{"value_base64":"/w=="}', 'plain, "🙂"', ''];
+    const values = Object.fromEntries(range(1_201).map((i) => [`${key}:${i}`, texts[i % texts.length]!]));
+    await kv.setAll(Object.fromEntries(Object.entries(values).slice(0, 600)));
+    await kv.setAll(Object.fromEntries(Object.entries(values).slice(600)));
+    expect(await kv.getAll([key, ...Object.keys(values), `${key}:0`])).toStrictEqual(values);
+    expect(await kv.getAll([])).toEqual({});
+    await kv.set(key, BINARY);
+    expect((await failure(kv.getAll([key]))).code).toBe('CODEC_FAILED');
+    expect((await failure(kv.getAll(key as never))).code).toBe('INVALID_ARGUMENT');
+  });
+
+  test('getAll reads more than one reply can hold', async () => {
+    const [{ kv }, key] = [client({ transport }), name()];
+    const values = Object.fromEntries(range(40).map((i) => [`${key}:${i}`, `${i}`.padStart(1_000_000, 'x')]));
+    for (const [each, value] of Object.entries(values)) await kv.set(each, value);
+    const found = await kv.getAll(Object.keys(values));
+    expect(Object.keys(values).filter((each) => found[each] !== values[each])).toEqual([]);
+    for (const each of Object.keys(values)) await kv.delete(each);
   });
 
   test('conditions, versions and expiry', async () => {
@@ -89,6 +112,25 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     });
     await rooms.delete(room);
   });
+});
+
+test('getAll reads text and JSON in batches', async () => {
+  const [synap, key] = [client(), name()];
+  const values = Object.fromEntries(range(250).map((i) => [`${key}:${i}`, i % 2 ? `[${i}]` : 'text']));
+  await synap.kv.setAll(values);
+  const command = vi.spyOn(synap, 'command');
+  expect(await synap.kv.getAll(Object.keys(values))).toEqual(values);
+  expect(command.mock.calls.map(([name]) => name)).toEqual(['kv.mget', 'kv.mget', 'kv.mget']);
+});
+
+test('getAll is atomic in a transaction', async () => {
+  const [synap, key] = [client(), name()];
+  const values = Object.fromEntries(range(600).map((i) => [`${key}:${i}`, i % 2 ? `[${i}.0]` : 'null']));
+  const [, found] = await synap.transaction((tx) => [
+    tx.kv.setAll(values),
+    tx.kv.getAll([key, ...Object.keys(values)]),
+  ]);
+  expect(found).toStrictEqual(values);
 });
 
 test('scan lists more than a page', async () => {
