@@ -132,6 +132,7 @@ class QueueSteps(FamilySteps[AsyncQueues]):
     publish = step(AsyncQueues.publish)
     publish_all = step(AsyncQueues.publish_all)
     ack = step(AsyncQueues.ack)
+    ack_all = step(AsyncQueues.ack_all)
     nack = step(AsyncQueues.nack)
     reject = step(AsyncQueues.reject)
     extend = step(AsyncQueues.extend)

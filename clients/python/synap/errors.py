@@ -48,6 +48,8 @@ class SynapError(Exception):
     """Whether nothing has happened, and the same request can succeed later."""
     failed_step: FailedStep | None = None
     """For a transaction that one of its steps has failed."""
+    refused: "dict[str, SynapError] | None" = None
+    """For `ack_all`: the error of each receipt that the server has refused. It has acknowledged the others."""
 
     def __init__(self, code: str, message: str, status: int | None = None) -> None:
         super().__init__(code, message, status)

@@ -16,7 +16,7 @@ from .aio.queues import Published as Published
 from .aio.queues import StoredMessage as StoredMessage
 from .aio.queues import WaitingReason as WaitingReason
 from .dead_letters import DeadLetter, RedriveState
-from .errors import Postpone, RejectedError
+from .errors import Postpone, RejectedError, server_error
 from .worker import Attempt, LeaseWorker, Worker, consumer_name
 
 
@@ -168,6 +168,21 @@ class Queues(Leases[Delivery]):
         for delivery in deliveries:
             delivery._on_postpone(partial(self._postpone, queue, delivery.receipt))
         return deliveries
+
+    def ack_all(self, deliveries: Iterable[Delivery]) -> None:
+        """Acknowledges deliveries of one queue in one request.
+
+        If the server refuses some, it still acknowledges the others, and the error lists them in `refused`.
+        """
+        batch = list(deliveries)
+        if len(queues := {each.queue for each in batch}) > 1:
+            raise ValueError(f"the deliveries belong to different queues: {sorted(queues)}")
+        if batch and (refused := self._settle_all("ack", [each.receipt for each in batch], **batch[0]._source)):
+            receipt, first = next(iter(refused.items()))
+            message = f"{len(refused)} of {len(batch)} acks were refused; ack of {receipt}: {first.message}"
+            error = server_error(first.code, message)
+            error.refused = refused
+            raise error
 
     def _postpone(self, queue: str, receipt: str, postponed: Postpone) -> None:
         self._call("queue.nack", queue=queue, receipt=receipt, release=True, delay_ms=millis(postponed.delay) or None)

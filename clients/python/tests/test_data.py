@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
 from synap import (
+    Delivery,
     Event,
     Gap,
     InvalidRequestError,
@@ -106,6 +107,49 @@ class KeyTest(ClientTest):
         self.assertEqual([bool(each) for each in taken], [True, True, False])
         self.assertTrue(3000 < taken[2].retry_after <= 3600)
         self.assertEqual(self.client.limits.take(self.name, 2, 7200, quantity=3).retry_after, math.inf)
+
+
+class AckAllTest(ClientTest):
+    def received(self, queue: str, count: int) -> list[Delivery]:
+        self.client.queues.create(queue, lease_ms=600_000)
+        self.client.queues.publish_all(queue, range(count))
+        return self.client.queues.receive(queue, count)
+
+    def acked(self) -> object:
+        return self.client.queues.stats(self.name)["acked"]
+
+    def test_full_batch_is_acknowledged_and_nothing_of_a_larger_one(self) -> None:
+        deliveries = self.received(self.name, 1000)
+        self.client.queues.ack_all([])
+        self.assertRaises(InvalidRequestError, self.client.queues.ack_all, [*deliveries, deliveries[0]])
+        self.assertEqual(self.acked(), 0)
+        self.client.queues.ack_all(iter(deliveries))
+        self.assertEqual(self.acked(), 1000)
+
+    def test_each_refused_receipt_is_reported_and_the_others_are_acknowledged(self) -> None:
+        _, released, done, _ = deliveries = self.received(self.name, 4)
+        self.client.queues.nack(released, release=True)
+        self.client.queues.ack(done)
+        with self.assertRaises(RejectedError) as raised:
+            self.client.queues.ack_all(deliveries)
+        codes = {receipt: error.code for receipt, error in (raised.exception.refused or {}).items()}
+        self.assertEqual(codes, {released.receipt: "LEASE_LOST", done.receipt: "MESSAGE_NOT_FOUND"})
+        self.assertEqual((raised.exception.code, self.acked()), ("LEASE_LOST", 3))
+
+    def test_deliveries_of_several_queues_are_refused(self) -> None:
+        own, other = self.received(self.name, 2), self.received(f"{self.name}-other", 2)
+        self.assertRaises(ValueError, self.client.queues.ack_all, [own[0], other[1]])
+        self.assertEqual(self.acked(), 0)
+
+    def test_transaction_acknowledges_all_or_none(self) -> None:
+        deliveries = self.received(self.name, 3)
+        self.client.queues.nack(deliveries[2], release=True)
+        with self.assertRaisesRegex(RejectedError, "LEASE_LOST"), self.client.transaction() as tx:
+            tx.queues.ack_all(deliveries)
+        self.assertEqual(self.acked(), 0)
+        with self.client.transaction() as tx:
+            tx.queues.ack_all(deliveries[:2])
+        self.assertEqual(self.acked(), 2)
 
 
 class MessageTest(ClientTest):

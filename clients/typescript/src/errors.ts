@@ -64,6 +64,8 @@ export class SynapError extends Error {
   declare readonly taken?: unknown[];
   /** For a transaction that one of its steps has failed. */
   declare readonly failedStep?: FailedStep;
+  /** For `ackAll`: the error of each receipt that the server has refused. It has acknowledged the others. */
+  declare readonly refused?: ReadonlyMap<string, SynapError>;
 
   constructor(code: string, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });

@@ -67,6 +67,16 @@ export function postponement(delayMs: number): Settlement {
   return ['nack', { release: true, delay_ms: delayMs || undefined }];
 }
 
+type BatchReply = { results: { receipt: string; success: boolean; code: string; error: string }[] };
+
+/** The errors of the receipts that the server has refused in a batch. */
+export function refusalsOf(verb: string, { results }: BatchReply): Map<string, SynapError> {
+  const refused = results.filter((each) => !each.success);
+  return new Map(
+    refused.map(({ receipt, code, error }) => [receipt, new SynapError(code, `${verb} of ${receipt}: ${error}`)]),
+  );
+}
+
 /** The server accepts 1,000 receipts in a command. */
 export const HELD_MAX = 1_000;
 const ERROR_CHARS_MAX = 1_000;
@@ -215,16 +225,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
 
   /** Returns the errors of the receipts that the server has refused. */
   protected async settle(verb: string, receipts: string[], args: object = {}): Promise<Map<string, SynapError>> {
-    type Results = { results: { receipt: string; success: boolean; code: string; error: string }[] };
-    const { results } = await this.synap.command<Results>(`${this.#family}.${verb}`, {
-      ...this.#place,
-      ...args,
-      receipts,
-    });
-    const refused = results.filter((each) => !each.success);
-    return new Map(
-      refused.map(({ receipt, code, error }) => [receipt, new SynapError(code, `${verb} of ${receipt}: ${error}`)]),
-    );
+    return refusalsOf(verb, await this.synap.command(`${this.#family}.${verb}`, { ...this.#place, ...args, receipts }));
   }
 
   /** Other workers can start the prefetched deliveries while the handlers of this one end. */

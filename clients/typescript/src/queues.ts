@@ -1,9 +1,9 @@
 import type { SynapCore } from './client.js';
 import { type DeadLetter, type DeadLetterFilter, DeadMessage, type RedriveState } from './dead-letters.js';
 import type { CommandOptions } from './envelope.js';
-import { checkOptions } from './errors.js';
+import { SynapError, checkOptions, invalid } from './errors.js';
 import { type Fields, camel, field, pages, snake } from './fields.js';
-import { LEASE_OPTIONS } from './leases.js';
+import { LEASE_OPTIONS, refusalsOf } from './leases.js';
 import { Delivery, QueueWorker, type QueueWorkerOptions } from './queue-worker.js';
 import { type ListedMessage, type MessageState, StoredMessage } from './stored-messages.js';
 import { type ValueRules, stored } from './values.js';
@@ -208,6 +208,22 @@ export class Queues {
 
   ack(delivery: Held, call?: CommandOptions): Promise<void> {
     return this.#settle('ack', delivery, {}, call);
+  }
+
+  /**
+   * Acknowledges deliveries of one queue in one request. If the server refuses some, it still acknowledges the others,
+   * and the call fails with an error that lists them in `refused`.
+   */
+  async ackAll(deliveries: readonly Held[], call?: CommandOptions): Promise<void> {
+    const [queue, other] = new Set(deliveries.map((each) => each.queue));
+    if (deliveries.length === 0) return;
+    if (other !== undefined) throw invalid(`the deliveries belong to different queues: ${queue} and ${other}`);
+    const receipts = deliveries.map((each) => each.receipt);
+    const refused = refusalsOf('ack', await this.#synap.command('queue.ack', { queue, receipts }, call));
+    const [first] = refused.values();
+    if (!first) return;
+    const message = `${refused.size} of ${receipts.length} acks were refused; ${first.message}`;
+    throw Object.assign(new SynapError(first.code, message), { refused });
   }
 
   nack(delivery: Held, options: NackOptions = {}, call?: CommandOptions): Promise<void> {

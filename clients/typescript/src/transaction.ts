@@ -66,6 +66,7 @@ export class Transaction {
     | 'publish'
     | 'publishAll'
     | 'ack'
+    | 'ackAll'
     | 'nack'
     | 'reject'
     | 'extend'

@@ -162,6 +162,57 @@ test('a subscription receives what is published right after it', async () => {
     .toMatchObject([{ channel: `${channel}.a`, payload: { n: 1 }, metadata: { a_b: 'c' } }, { payload: BINARY }]);
 });
 
+describe('ackAll', () => {
+  async function received(count: number) {
+    const [synap, queue] = [client(), name()];
+    await synap.queues.create(queue, { leaseMs: 600_000 });
+    await synap.queues.publishAll(
+      queue,
+      range(count).map((payload) => ({ payload })),
+    );
+    const acked = async () => (await synap.queues.stats(queue)).acked;
+    return { synap, acked, deliveries: await synap.queues.receive(queue, { max: count }) };
+  }
+
+  test('acknowledges a full batch, and nothing of a larger one', async () => {
+    const { synap, acked, deliveries } = await received(1_000);
+    await synap.queues.ackAll([]);
+    await failure(synap.queues.ackAll([...deliveries, deliveries[0]!]));
+    expect(await acked()).toBe(0);
+    await synap.queues.ackAll(deliveries);
+    expect(await acked()).toBe(1_000);
+  });
+
+  test('reports each refused receipt, and acknowledges the others', async () => {
+    const { synap, acked, deliveries } = await received(4);
+    const [released, done] = [deliveries[1]!, deliveries[2]!];
+    await synap.queues.nack(released, { release: true });
+    await synap.queues.ack(done);
+    const error = await failure(synap.queues.ackAll(deliveries));
+    expect(error.code).toBe('LEASE_LOST');
+    expect([...error.refused!].map(([receipt, { code }]) => [receipt, code])).toEqual([
+      [released.receipt, 'LEASE_LOST'],
+      [done.receipt, 'MESSAGE_NOT_FOUND'],
+    ]);
+    expect(await acked()).toBe(3);
+  });
+
+  test('refuses deliveries of several queues, whose receipts can be equal', async () => {
+    const [{ synap, acked, deliveries }, other] = [await received(2), await received(2)];
+    const error = await failure(synap.queues.ackAll([deliveries[0]!, other.deliveries[1]!]));
+    expect([error.code, await acked()]).toEqual(['INVALID_ARGUMENT', 0]);
+  });
+
+  test('acknowledges all or none in a transaction', async () => {
+    const { synap, acked, deliveries } = await received(3);
+    await synap.queues.nack(deliveries[2]!, { release: true });
+    const error = await failure(synap.transaction((tx) => [tx.queues.ackAll(deliveries)]));
+    expect([error.code, error.failedStep?.item, await acked()]).toEqual(['LEASE_LOST', 2, 0]);
+    await synap.transaction((tx) => [tx.queues.ackAll(deliveries.slice(0, 2))]);
+    expect(await acked()).toBe(2);
+  });
+});
+
 test('a rate limit counts', async () => {
   const [{ limits }, key] = [client(), name()];
   const take = () => limits.take(key, { rate: 1, periodMs: 3_600_000 });

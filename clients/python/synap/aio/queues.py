@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeAlias
 
 from .._values import Duration, Fields, Json, bytes_of, millis, record, several, stored_field
 from ..dead_letters import DeadLetter, RedriveState
-from ..errors import Postpone, RejectedError
+from ..errors import Postpone, RejectedError, server_error
 from ._caller import AsyncCaller
 from ._leases import AsyncLeases
 from ._runtime import AsyncHandler, nothing_to_await
@@ -260,6 +260,21 @@ class AsyncQueues(AsyncLeases[Delivery]):
         for delivery in deliveries:
             delivery._on_postpone(partial(self._postpone, queue, delivery.receipt))
         return deliveries
+
+    async def ack_all(self, deliveries: Iterable[Delivery]) -> None:
+        """Acknowledges deliveries of one queue in one request.
+
+        If the server refuses some, it still acknowledges the others, and the error lists them in `refused`.
+        """
+        batch = list(deliveries)
+        if len(queues := {each.queue for each in batch}) > 1:
+            raise ValueError(f"the deliveries belong to different queues: {sorted(queues)}")
+        if batch and (refused := await self._settle_all("ack", [each.receipt for each in batch], **batch[0]._source)):
+            receipt, first = next(iter(refused.items()))
+            message = f"{len(refused)} of {len(batch)} acks were refused; ack of {receipt}: {first.message}"
+            error = server_error(first.code, message)
+            error.refused = refused
+            raise error
 
     async def _postpone(self, queue: str, receipt: str, postponed: Postpone) -> None:
         await self._call(
