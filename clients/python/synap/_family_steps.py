@@ -156,6 +156,7 @@ class RoomSteps(FamilySteps[AsyncRooms]):
 
 class TopicSteps(FamilySteps[AsyncTopics]):
     publish = step(AsyncTopics.publish)
+    publish_all = step(AsyncTopics.publish_all)
 
 
 class GroupSteps(FamilySteps[AsyncGroups]):

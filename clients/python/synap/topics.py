@@ -1,9 +1,10 @@
 # Generated from aio/topics.py by generate.py. Do not edit.
 """Topics: rooms that are divided into partitions."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from ._caller import Caller
+from ._values import several
 from .aio.topics import PublishedToTopic as PublishedToTopic
 from .events import NewEvent
 
@@ -45,3 +46,10 @@ class Topics:
         named = {"topic": topic, **NewEvent(data, type, key, headers, metadata)._fields(self._call.exact_values)}
         answer = self._call.send("topic.publish", named)
         return PublishedToTopic(answer["partition_id"], answer["offset"])
+
+    def publish_all(self, topic: str, events: Iterable[NewEvent]) -> list[PublishedToTopic]:
+        """Appends all events or none."""
+        several("events", events)
+        listed = [event._fields(self._call.exact_values) for event in events]
+        answers = self._call("topic.publish", topic=topic, events=listed)["results"] if listed else []
+        return [PublishedToTopic(answer["partition_id"], answer["offset"]) for answer in answers]

@@ -198,6 +198,19 @@ class MessageTest(ClientTest):
         self.assertEqual([event.id for event in rooms.descendants(placed.id)], [paid.id])
         self.assertEqual([event.id for event in rooms.correlated(room)], [placed.id, paid.id])
 
+    def test_batch_reaches_the_partitions_of_its_keys(self) -> None:
+        topics, topic = self.client.topics, self.name
+        topics.create(topic, 4)
+        self.assertEqual(topics.publish_all(topic, []), [])
+        events = [NewEvent(b"\xff" if i == 0 else {"i": i}, key=f"k{i % 7}") for i in range(20)]
+        published = topics.publish_all(topic, events[:10])
+        with self.client.transaction() as tx:
+            later = tx.topics.publish_all(topic, events[10:])
+        for event, place in zip(events, published + later.value, strict=True):
+            stored = self.client.rooms.get(f"{topic}/{place.partition}", place.offset)
+            self.assertEqual((stored.key, stored.data), (event.key, event.data))
+            self.assertEqual(topics.publish(topic, "next", key=event.key).partition, place.partition)
+
     def test_bytes_that_are_json_come_back_exactly_from_each_read(self) -> None:
         rooms, room = self.client.rooms, self.name
         sent = [b'{ "data": 1.50, "a": "}" }', b"[ ]", b"1E5", b"null", b"text", b"\xff"]

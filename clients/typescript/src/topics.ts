@@ -11,6 +11,11 @@ export interface TopicFollowOptions extends SubscribeOptions {
   cursors?: Record<number, string>;
 }
 
+export interface PublishedToTopic {
+  partitionId: number;
+  offset: number;
+}
+
 /** Streams of events with several partitions. */
 export class Topics {
   readonly #synap: SynapCore;
@@ -43,14 +48,22 @@ export class Topics {
   }
 
   /** The key of the event selects its partition. A retry after a lost connection cannot duplicate it. */
-  async publish<T>(
-    topic: string,
-    event: NewEvent<T>,
-    call?: CommandOptions,
-  ): Promise<{ partitionId: number; offset: number }> {
+  async publish<T>(topic: string, event: NewEvent<T>, call?: CommandOptions): Promise<PublishedToTopic> {
     return camel(
       await this.#synap.command<object>('topic.publish', { ...eventFields(event, this.#synap), topic }, call),
     );
+  }
+
+  /** Appends all events or none. */
+  async publishAll<T>(
+    topic: string,
+    events: readonly NewEvent<T>[],
+    call?: CommandOptions,
+  ): Promise<PublishedToTopic[]> {
+    if (events.length === 0) return [];
+    const args = { topic, events: events.map((each) => eventFields(each, this.#synap)) };
+    const { results } = await this.#synap.command<{ results: object[] }>('topic.publish', args, call);
+    return results.map(camel<PublishedToTopic>);
   }
 
   follow<T = unknown>(topic: string, handler: Handler<LiveEvent<T>>, options: TopicFollowOptions = {}): Subscription {

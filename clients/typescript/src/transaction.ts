@@ -76,7 +76,7 @@ export class Transaction {
   >;
   readonly jobs: JobSteps;
   readonly rooms: Pick<Rooms, 'create' | 'delete' | 'publish' | 'publishAll'>;
-  readonly topics: Pick<Topics, 'publish'>;
+  readonly topics: Pick<Topics, 'publish' | 'publishAll'>;
   readonly groups: Pick<Groups, 'createShared' | 'ack' | 'commit' | 'committedOffset'>;
   readonly pubsub: Pick<PubSub, 'publish'>;
   readonly #synap: SynapCore;

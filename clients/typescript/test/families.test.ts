@@ -213,6 +213,22 @@ describe('ackAll', () => {
   });
 });
 
+test('a batch reaches the partitions of its keys', async () => {
+  const [synap, topic] = [client(), name()];
+  await synap.topics.create(topic, 4);
+  expect(await synap.topics.publishAll(topic, [])).toEqual([]);
+  const events = range(20).map((i) => ({ data: i === 0 ? BINARY : { i }, key: `k${i % 7}` }));
+  const published = await synap.topics.publishAll(topic, events.slice(0, 10));
+  const [later] = await synap.transaction((tx) => [tx.topics.publishAll(topic, events.slice(10))]);
+  const places = [...published, ...later];
+  for (const [index, event] of events.entries()) {
+    const { partitionId, offset } = places[index]!;
+    const page = await synap.rooms.read(`${topic}/${partitionId}`, { from: offset, limit: 1 });
+    expect(page.events).toMatchObject([event]);
+    expect(await synap.topics.publish(topic, event)).toMatchObject({ partitionId });
+  }
+});
+
 test('a rate limit counts', async () => {
   const [{ limits }, key] = [client(), name()];
   const take = () => limits.take(key, { rate: 1, periodMs: 3_600_000 });

@@ -1,8 +1,9 @@
 """Topics: rooms that are divided into partitions."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from .._values import several
 from ..events import NewEvent
 from ._caller import AsyncCaller
 
@@ -50,3 +51,10 @@ class AsyncTopics:
         named = {"topic": topic, **NewEvent(data, type, key, headers, metadata)._fields(self._call.exact_values)}
         answer = await self._call.send("topic.publish", named)
         return PublishedToTopic(answer["partition_id"], answer["offset"])
+
+    async def publish_all(self, topic: str, events: Iterable[NewEvent]) -> list[PublishedToTopic]:
+        """Appends all events or none."""
+        several("events", events)
+        listed = [event._fields(self._call.exact_values) for event in events]
+        answers = (await self._call("topic.publish", topic=topic, events=listed))["results"] if listed else []
+        return [PublishedToTopic(answer["partition_id"], answer["offset"]) for answer in answers]
