@@ -29,7 +29,7 @@ public final class JobTypeSettings {
         return new JobTypeSettings(fields.count("attempts_max", attempts));
     }
 
-    /** The delay before the first retry. It doubles, up to an hour. Default: 1 second. */
+    /** The backoff before the first retry. It doubles up to an hour, and jitter can halve it. Default: 1 second. */
     public JobTypeSettings backoff(Duration first) {
         return new JobTypeSettings(fields.millis("backoff_ms", first));
     }
