@@ -61,7 +61,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Registers the client commands (those that connect to a server) with a program's picocli command line. Stateless. */
 public final class CliCommandRegistry {
     /** Commands that need the complete command tree to be built. */
-    private static final Set<String> NEED_FULL_TREE = Set.of("completion", "help", "shell");
+    private static final Set<String> NEED_FULL_TREE = Set.of("completion", "help");
 
     /** The commands that aliases stand for. They must be known before any command is built. */
     private static final Map<String, String> NAME_BY_ALIAS = Map.of("room", "stream");
