@@ -1,19 +1,25 @@
 package io.synap.server.cli.folder;
 
 import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliPageFetcher;
 import io.synap.cli.command.CliRequestBuilder;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.oplog.Bytes;
 import io.synap.protocol.oplog.TopicOperation.Source;
 import io.synap.server.cli.folder.FolderRoomImporter.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies rooms and topics, each with its exclusive groups. A room keeps its offsets, so committed offsets are copied as
@@ -25,6 +31,9 @@ final class FolderStreamImporter {
     private final CliInvocation invocation;
     private final boolean replaces;
     private final ImportSummary summary;
+
+    /** The server's exclusive groups; null until a topic needs them. */
+    private @Nullable Map<String, List<Bytes>> liveGroupsByTopic;
 
     FolderStreamImporter(
             FolderStreams streams,
@@ -40,9 +49,38 @@ final class FolderStreamImporter {
     }
 
     void copyRoom(StreamRoom room) {
+        String item = "room " + Bytes.of(room.name());
+        if (!summary.attempt(item, () -> hasFreeName(room, item))) {
+            return;
+        }
         Result result = rooms.copy(room);
         count(result, "rooms");
         copyGroupsOf(room, result);
+    }
+
+    private boolean hasFreeName(StreamRoom room, String item) {
+        boolean collides = room.database() == 0 && isLivePartition(room.name());
+        if (collides) {
+            summary.leaveOut("a topic's partition has its name", item);
+        }
+        return !collides;
+    }
+
+    private boolean isLivePartition(byte[] room) {
+        int partition = TopicPartitioner.partitionOfRoom(room);
+        try {
+            return partition >= 0 && partition < livePartitionCount(Bytes.of(TopicPartitioner.topicOfRoom(room)));
+        } catch (SynapClientException e) {
+            // Not every room name is valid for a topic.
+            if (!e.is(ErrorCode.TOPIC_NOT_FOUND) && !e.is(ErrorCode.INVALID_ARGUMENT)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private long livePartitionCount(Bytes topic) {
+        return invocation.call("topic.stats", named("topic", topic)).get("num_partitions").integer();
     }
 
     void copyTopic(Bytes topic, int partitionCount) {
@@ -62,6 +100,55 @@ final class FolderStreamImporter {
             }
         }
         copyGroups(Source.TOPIC, topic, results);
+        if (results.contains(Result.COPIED)) {
+            for (Bytes group : liveGroupsOf(topic)) {
+                var _ = summary.attempt("group " + group, () -> rewindGroup(group, topic, results));
+            }
+        }
+    }
+
+    private List<Bytes> liveGroupsOf(Bytes topic) {
+        if (liveGroupsByTopic == null) {
+            liveGroupsByTopic = new HashMap<>();
+            for (Value name : CliPageFetcher.names(invocation, "group.list", "groups")) {
+                Bytes group = Bytes.of(name.bytes());
+                try {
+                    String source = stats(group).get("topic").textIfAny().orElse("");
+                    liveGroupsByTopic
+                            .computeIfAbsent(source, _ -> new ArrayList<>())
+                            .add(group);
+                } catch (SynapClientException e) {
+                    // The group may have been deleted since it was listed.
+                    if (!e.is(ErrorCode.GROUP_NOT_FOUND)) {
+                        throw e;
+                    }
+                }
+            }
+        }
+        return liveGroupsByTopic.getOrDefault(text(topic), List.of());
+    }
+
+    /**
+     * Resets a group to the start of each loaded partition for which the folder has no offset. Its position refers to the
+     * replaced events, so it would skip later ones. A member can have a position without a committed offset.
+     */
+    private boolean rewindGroup(Bytes name, Bytes topic, List<Result> partitions) {
+        Optional<ExclusiveGroupState> stored = streams.groupsOf(Source.TOPIC, topic).stream()
+                .filter(group -> group.name().equals(name))
+                .findAny();
+        Value live = stats(name);
+        boolean hasMembers = live.get("member_count").integer() > 0;
+        List<CliRequestBuilder> offsets = new ArrayList<>();
+        for (Value progress : live.get("partitions").elements()) {
+            int partition = (int) progress.get("partition_id").integer();
+            boolean isLoaded = partition < partitions.size() && partitions.get(partition) == Result.COPIED;
+            boolean hasPosition = hasMembers || !progress.get("offset").isNull();
+            if (isLoaded && hasPosition && stored.filter(group -> hasOffset(group, partition)).isEmpty()) {
+                offsets.add(offset(partition, 0));
+            }
+        }
+        reset(name, offsets);
+        return true;
     }
 
     private void count(Result result, String counter) {
@@ -76,11 +163,7 @@ final class FolderStreamImporter {
             summary.add("topics", 1);
             return true;
         }
-        if (invocation
-                        .call("topic.stats", named("topic", topic))
-                        .get("num_partitions")
-                        .integer()
-                >= partitionCount) {
+        if (livePartitionCount(topic) >= partitionCount) {
             return true;
         }
         if (replaces) {
@@ -113,7 +196,7 @@ final class FolderStreamImporter {
                 .text("strategy", group.strategy().name().toLowerCase(Locale.ROOT))
                 .number("session_timeout_ms", group.sessionTimeoutMillis());
         boolean isCreated = createUnlessExists("group.create", create, ErrorCode.GROUP_EXISTS);
-        Value live = invocation.call("group.stats", named("group_id", group.name()));
+        Value live = stats(group.name());
         if (!live.get(sourceField).textIfAny().orElse("").equals(text(group.sourceName()))) {
             summary.leaveOut("a group with its name reads another topic or room", "group " + group.name());
             return false;
@@ -122,23 +205,34 @@ final class FolderStreamImporter {
         List<CliRequestBuilder> offsets = new ArrayList<>();
         for (Value progress : live.get("partitions").elements()) {
             int partition = (int) progress.get("partition_id").integer();
-            Result result = partition < Math.min(group.partitions(), partitions.size())
-                    ? partitions.get(partition)
-                    : Result.LEFT_OUT;
+            Result result = partition < partitions.size() ? partitions.get(partition) : Result.LEFT_OUT;
             // An offset that the server's group has committed stays, unless its partition was just loaded.
             boolean isNeeded = result == Result.COPIED
                     || (result == Result.UNCHANGED && progress.get("offset").isNull());
-            if (isNeeded && group.committed().get(partition) != ExclusiveGroupState.NONE) {
-                offsets.add(new CliRequestBuilder()
-                        .number("partition_id", partition)
-                        .number("offset", group.committed().get(partition)));
+            if (isNeeded && hasOffset(group, partition)) {
+                offsets.add(offset(partition, group.committed().get(partition)));
             }
         }
-        if (!offsets.isEmpty()) {
-            var _ = invocation.call(
-                    "group.reset", named("group_id", group.name()).objects("offsets", offsets));
-        }
+        reset(group.name(), offsets);
         return true;
+    }
+
+    private static boolean hasOffset(ExclusiveGroupState group, int partition) {
+        return partition < group.partitions() && group.committed().get(partition) != ExclusiveGroupState.NONE;
+    }
+
+    private static CliRequestBuilder offset(int partition, long offset) {
+        return new CliRequestBuilder().number("partition_id", partition).number("offset", offset);
+    }
+
+    private Value stats(Bytes group) {
+        return invocation.call("group.stats", named("group_id", group));
+    }
+
+    private void reset(Bytes group, List<CliRequestBuilder> offsets) {
+        if (!offsets.isEmpty()) {
+            var _ = invocation.call("group.reset", named("group_id", group).objects("offsets", offsets));
+        }
     }
 
     private boolean createUnlessExists(String command, CliRequestBuilder request, ErrorCode exists) {

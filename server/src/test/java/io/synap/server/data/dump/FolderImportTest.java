@@ -85,6 +85,55 @@ final class FolderImportTest extends FolderImportFixture {
     }
 
     @Test
+    void groupsOfAReplacedPartitionKeepNoOffsetOfItsDiscardedEvents() throws IOException {
+        startServer("data");
+        http("POST /topics/clicks {'num_partitions':1}");
+        http("POST /topics/views {'num_partitions':1}");
+        http("POST /topics/clicks/events {'events':[{'data':0},{'data':1}]}");
+        http("POST /topics/views/events {'data':0}");
+        for (String group : List.of("committed", "uncommitted", "idle")) {
+            http("POST /consumer-groups/" + group + " {'topic':'clicks'}");
+        }
+        http("POST /consumer-groups/committed/offsets/commit {'partition_id':0,'offset':1}");
+        Path backup = backUp();
+        http("POST /topics/clicks/events {'events':[{'data':2},{'data':3}]}");
+        http("POST /consumer-groups/later {'topic':'clicks'}");
+        http("POST /consumer-groups/joined {'topic':'clicks'}");
+        http("POST /consumer-groups/joined/join {'member_id':'m'}");
+        for (String group : List.of("committed", "uncommitted", "later")) {
+            http("POST /consumer-groups/" + group + "/offsets/commit {'partition_id':0,'offset':4}");
+        }
+        http("POST /consumer-groups/other {'topic':'views'}");
+        http("POST /consumer-groups/other/offsets/commit {'partition_id':0,'offset':1}");
+
+        assertThat(importFolder(backup, "--topic clicks --replace"))
+                .contains("partitions 1")
+                .endsWith("left_out 0 [0]");
+
+        assertThat(Stream.of("committed", "uncommitted", "later", "joined", "idle", "other")
+                        .map(group -> http("GET /consumer-groups/" + group + "/offsets/0")
+                                .path("offset")
+                                .toString()))
+                .containsExactly("1", "0", "0", "0", "null", "1");
+    }
+
+    @Test
+    void roomNeverReplacesAPartitionThatHasTakenItsName() throws IOException {
+        startServer("data");
+        data.run("XADD clicks/0 1-1 f 1", "XADD clicks/1 1-1 f 1", "XADD views/0 1-1 f 1", "XADD a/*/0 1-1 f 1");
+        Path backup = backUp();
+        data.run("FLUSHALL");
+        http("POST /topics/clicks {'num_partitions':1}");
+        http("POST /topics/clicks/events {'events':[{'data':0},{'data':1}]}");
+
+        assertThat(importFolder(backup, "--keys * --replace"))
+                .contains("rooms 3", "room clicks/0 a topic's partition has its name")
+                .endsWith("[1]");
+
+        assertThat(http("GET /streams/clicks%2F0/events").path("data")).hasSize(2);
+    }
+
+    @Test
     void keyWithTheNameOfARoomStaysUnlessItIsReplaced() throws IOException {
         startServer("data");
         data.run("XADD both 1-1 f 1", "SELECT 2", "XADD orders 1-1 f 1");
