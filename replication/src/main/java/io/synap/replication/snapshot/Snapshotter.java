@@ -488,7 +488,10 @@ public final class Snapshotter implements AutoCloseable {
             deleteQuietly(temporary);
             throw e;
         }
-        boolean replacesNewest = keepsFallback();
+        // The only snapshot is itself the fallback, unless the log still has every operation.
+        boolean replacesNewest = keepsFallback()
+                && (manifest.manifest().snapshots().size() > 1
+                        || log.oldestSequences().total() == 0);
         StorageManifest updatedManifest = addToManifest(info, replacesNewest);
         historyFiles.onSnapshotAddedToManifest(snapshotSerial, replacesNewest);
         deleteObsoleteFiles(updatedManifest);

@@ -11,6 +11,7 @@ import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -72,6 +73,24 @@ final class SnapshotTriggerTest {
             isDisconnected.set(false);
             SnapshotInfo next = writeAndSave(node);
             assertThat(node.persistence().manifest().manifest().snapshots()).containsExactly(next, newest);
+        }
+    }
+
+    @Test
+    void onlySnapshotBecomesTheFallbackIfTheLogStartsAtIt() throws IOException {
+        try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
+            SnapshotInfo only = writeAndSave(node);
+            var _ = writeAndSave(node);
+            // A full sync leaves one snapshot, and no log before it.
+            node.persistence().manifest().change(manifest -> manifest.withSnapshots(List.of(only)));
+            assertThat(node.log().oldestSequences().total()).isPositive();
+            node.persistence().snapshots().keepFallbackWhile(() -> true);
+
+            var _ = writeAndSave(node);
+            SnapshotInfo newest = writeAndSave(node);
+
+            assertThat(node.persistence().manifest().manifest().snapshots()).containsExactly(newest, only);
+            assertThat(node.log().oldestSequences().isWithin(only.sequences())).isTrue();
         }
     }
 
