@@ -79,10 +79,12 @@ final class JobExecutor {
         }
         // This fails if the job was cancelled before the dispatcher could abort its attempt.
         var _ = Caller.await(queues.extend(delivery, JobDispatcher.LEASE));
+        // Receivers deduplicate by this id, so it must differ between jobs that reuse a key.
+        String webhookId = delivery.messageKey().orElseThrow() + "_" + delivery.messageId();
         int status = webhooks.post(
                 URI.create(type.url()),
                 type.secret(),
-                delivery.messageKey().orElseThrow(),
+                webhookId,
                 delivery.payload(),
                 Duration.ofMillis(type.timeoutMs()));
         return Map.of("status", status);

@@ -14,6 +14,7 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.protocol.command.Permission;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -34,6 +35,10 @@ final class JobRunListing {
     private static final int PAGE_RUNS_MAX = 1000;
     private static final List<String> STATUSES =
             List.of("waiting", "running", "failed", "completed", "dead", "cancelled", "unknown");
+    private static final Comparator<JobRun> CURRENT_RUN_LAST = Comparator.comparing(
+                    (JobRun run) -> JobRun.UNFINISHED.contains(run.status()))
+            .thenComparingLong(run -> run.number("ended_ms"))
+            .thenComparingLong(run -> run.number("message_id"));
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
             .orderedEnum("status", STATUSES, JobRun::status)
@@ -133,7 +138,8 @@ final class JobRunListing {
         for (int page = 0; hasMore && page < PAGES_MAX && runs.size() < runsMax; page++) {
             hasMore = scan.readNextPage(runs::add);
         }
-        runs.forEach(onRun);
+        // Of the runs with one id, the list shows the last.
+        runs.stream().sorted(CURRENT_RUN_LAST).forEachOrdered(onRun);
         return !hasMore;
     }
 }

@@ -139,7 +139,9 @@ public final class TraceCommands {
 
     private static TraceTreeNode node(JobRun run) {
         long createdMillis = run.number("created_ms");
-        TraceTreeNode node = new TraceTreeNode(TraceTreeNode.Kind.JOB, run.id(), run.id(), createdMillis, run.type())
+        // A cancel or a replacement lets several runs have one id.
+        String key = run.id() + " " + run.text("message_id");
+        TraceTreeNode node = new TraceTreeNode(TraceTreeNode.Kind.JOB, key, run.id(), createdMillis, run.type())
                 .status(run.status(), List.of("failed", "dead").contains(run.status()))
                 .text("type", run.type())
                 .text("error", run.text("last_error"))

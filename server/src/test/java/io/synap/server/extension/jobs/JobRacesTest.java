@@ -153,7 +153,7 @@ class JobRacesTest {
             } finally {
                 service.stop();
             }
-            assertThat(calledIds).containsExactly(next);
+            assertThat(calledIds).singleElement().asString().startsWith(next + "_");
         }
     }
 

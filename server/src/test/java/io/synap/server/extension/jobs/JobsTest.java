@@ -172,6 +172,21 @@ class JobsTest {
     }
 
     @Test
+    void listShowsTheNewestRunOfAReusedId() {
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
+        String id = jobs.run("{'key':'k'}");
+        jobs.post("/runs/" + id + "/cancel", "{}").ok();
+        assertThat(jobs.run("{'key':'k'}")).isEqualTo(id);
+        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("status"))
+                .containsExactly("waiting");
+
+        jobs.queues.ack(jobs.receive());
+
+        assertThat(jobs.get("/runs?type=" + jobs.type).findValuesAsText("status"))
+                .containsExactly("completed");
+    }
+
+    @Test
     void progressReportDoesNotShortenALease() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'timeout_ms':100");
         jobs.run("{}");
@@ -234,7 +249,7 @@ class JobsTest {
             mac.init(new SecretKeySpec(Base64.getDecoder().decode(key), "HmacSHA256"));
             List<String> call = calls.getLast();
             assertThat(call)
-                    .startsWith(id)
+                    .startsWith(calls.getFirst().getFirst())
                     .endsWith("v1,"
                             + Base64.getEncoder()
                                     .encodeToString(mac.doFinal(
@@ -249,6 +264,23 @@ class JobsTest {
                         .contains("published directly", "\"attempts\":1");
             }
             assertThat(calls).hasSize(2);
+        }
+    }
+
+    @Test
+    void jobsThatReuseAKeyHaveDifferentWebhookIds() {
+        List<String> ids = new CopyOnWriteArrayList<>();
+        try (MockHttpServer receiver = new MockHttpServer(exchange -> {
+            ids.add(exchange.getRequestHeaders().getFirst("webhook-id"));
+            MockHttpServer.respond(exchange, 204, "");
+        })) {
+            JobQueueFixture jobs =
+                    new JobQueueFixture(SERVER, "'handler':'webhook','url':'http://127.0.0.1:" + receiver.port() + "/'");
+
+            jobs.await(jobs.run("{'key':'k','replace':true}"), "completed");
+            jobs.await(jobs.run("{'key':'k','replace':true}"), "completed");
+
+            assertThat(ids).hasSize(2).doesNotHaveDuplicates();
         }
     }
 

@@ -136,6 +136,17 @@ final class TraceTest {
     }
 
     @Test
+    void traceShowsEachRunOfAReusedJobId() {
+        post("/jobs", "{'type':'@','handler':'worker'}");
+        post("/jobs/@/run", "{'key':'k','correlation_id':'@'}");
+        post("/jobs/runs/@:k/cancel", "{}");
+        post("/jobs/@/run", "{'key':'k','correlation_id':'@'}");
+
+        assertThat(trace(project, "").findValuesAsText("status")).contains("cancelled", "waiting");
+        server.delete("/api/v1/jobs/" + project).ok();
+    }
+
+    @Test
     void traceTreeToleratesCyclesDuplicatesAndMissingParents() {
         String twice = request(0, "a", "'correlation_id':'@','id':'a','causation_id':'b'");
         send(
