@@ -1,16 +1,20 @@
 package io.synap.server.extension;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +38,24 @@ final class PipelinedRemovalTest {
             assertThat(room.scan()).isEmpty();
             // Sequential removals take one fsync for each of the 999 events.
             assertThat(server.persistence().log().syncCount() - before).isLessThan(EVENTS - 1);
+        }
+    }
+
+    @Test
+    void replacementSkipsAbsentEventsAndKeepsOneWhoseCopyIsRefused(@TempDir Path folder) throws IOException {
+        try (TestServer server = TestServer.start("persistence.dir=" + folder, "limits.message_bytes_max=64kb");
+                SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
+            RoomHandle room = new RoomHandle(client, "r");
+            room.getOrCreate(RoomSettings.unchanged().keepEvents(EVENTS));
+            room.publishAll(Collections.nCopies(EVENTS, NewEvent.of(new byte[1])));
+            List<RoomEvent<byte[]>> events = room.scan().toList();
+            room.remove(7);
+
+            assertThatExceptionOfType(SynapClientException.class)
+                    .isThrownBy(() -> room.replaceAllPresent(events.subList(0, 1), _ -> NewEvent.of(new byte[100_000])));
+            room.replaceAllPresent(events, _ -> NewEvent.of(new byte[2]));
+
+            assertThat(room.scan()).hasSize(EVENTS - 1).allMatch(event -> event.value().length == 2);
         }
     }
 }

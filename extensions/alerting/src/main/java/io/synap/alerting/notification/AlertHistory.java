@@ -15,13 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A project's alert transitions: a room with one event for each. Stateless. */
 final class AlertHistory {
-    private static final int ROWS_PER_WRITE = 32;
     private static final int EVENTS_MAX = 10_000;
     private static final int BYTES_MAX = 4 << 20;
 
@@ -131,13 +129,7 @@ final class AlertHistory {
                     return row.timeMs() >= redaction.sinceMillis() && !row.equals(row.redacted(redaction));
                 })
                 .toList();
-        quoting.stream().gather(Gatherers.windowFixed(ROWS_PER_WRITE)).forEach(batch -> {
-            // The removal comes first, so that a full room does not drop its oldest rows for the copies.
-            room.removeAllPresent(batch.stream().map(RoomEvent::offset));
-            room.publishAll(batch.stream()
-                    .map(event -> eventOf(rowOf(event).redacted(redaction)))
-                    .toList());
-        });
+        room.replaceAllPresent(quoting, event -> eventOf(rowOf(event).redacted(redaction)));
     }
 
     private static Row rowOf(RoomEvent<byte[]> event) {

@@ -13,6 +13,7 @@ import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
+import io.synap.client.transaction.Transaction;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.protocol.error.ErrorCode;
@@ -178,8 +179,24 @@ public sealed class RoomHandle permits CompactedTable {
 
     /** Removes the events that still exist, and returns their number. The removals are pipelined to share fsyncs. */
     public long removeAllPresent(Stream<Long> offsets) {
-        return offsets.gather(Gatherers.windowFixed(REMOVALS_IN_FLIGHT_MAX))
-                .flatMap(batch -> batch.stream().map(this::removeAsync).toList().stream())
+        return pipelineRemovals(offsets, this::removeAsync);
+    }
+
+    /** Removes the events that still exist, each in one transaction with the append of its replacement. */
+    public void replaceAllPresent(
+            List<RoomEvent<byte[]>> events, Function<RoomEvent<byte[]>, NewEvent<byte[]>> replacement) {
+        var _ = pipelineRemovals(events.stream(), event -> {
+            Transaction transaction = client.transaction();
+            // The removal comes first, so that a full room does not drop its oldest event.
+            var unusedRemoval = transaction.rooms(Codec.bytes()).remove(name, event.offset());
+            var unusedAppend = transaction.rooms(Codec.bytes()).publish(name, replacement.apply(event));
+            return transaction.commit();
+        });
+    }
+
+    private static <T> long pipelineRemovals(Stream<T> items, Function<T, CompletionStage<Void>> remove) {
+        return items.gather(Gatherers.windowFixed(REMOVALS_IN_FLIGHT_MAX))
+                .flatMap(batch -> batch.stream().map(remove).toList().stream())
                 .filter(removal -> StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal)))
                 .count();
     }

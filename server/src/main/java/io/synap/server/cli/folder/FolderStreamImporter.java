@@ -80,7 +80,10 @@ final class FolderStreamImporter {
     }
 
     private long livePartitionCount(Bytes topic) {
-        return invocation.call("topic.stats", named("topic", topic)).get("num_partitions").integer();
+        return invocation
+                .call("topic.stats", named("topic", topic))
+                .get("num_partitions")
+                .integer();
     }
 
     void copyTopic(Bytes topic, int partitionCount) {
@@ -143,7 +146,9 @@ final class FolderStreamImporter {
             int partition = (int) progress.get("partition_id").integer();
             boolean isLoaded = partition < partitions.size() && partitions.get(partition) == Result.COPIED;
             boolean hasPosition = hasMembers || !progress.get("offset").isNull();
-            if (isLoaded && hasPosition && stored.filter(group -> hasOffset(group, partition)).isEmpty()) {
+            if (isLoaded
+                    && hasPosition
+                    && stored.filter(group -> hasOffset(group, partition)).isEmpty()) {
                 offsets.add(offset(partition, 0));
             }
         }
