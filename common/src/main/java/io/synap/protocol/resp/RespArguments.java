@@ -79,8 +79,12 @@ public final class RespArguments implements RespWords {
 
     /** The start of an argument as a string. */
     public String latin1Prefix(int index, int lengthMax) {
-        byte[] beginning = RawMemory.toArray(address(index), Math.min(length(index), lengthMax));
-        return new String(beginning, StandardCharsets.ISO_8859_1);
+        return new String(prefix(index, lengthMax), StandardCharsets.ISO_8859_1);
+    }
+
+    /** The start of an argument. It does not count towards the command's limit on heap copies. */
+    public byte[] prefix(int index, int lengthMax) {
+        return RawMemory.toArray(address(index), Math.min(length(index), lengthMax));
     }
 
     /** A copy that has its own memory. */

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * transports execute in process. Stateless.
  */
 final class RespCommandAuditor {
+    /** More than an event shows of an argument, even in characters of four bytes. */
+    private static final int ARGUMENT_BYTES_MAX = 2048;
+
     private RespCommandAuditor() {}
 
     /** Calls the handler of a command that has audit rules, and records its event if it takes effect. */
@@ -82,22 +85,27 @@ final class RespCommandAuditor {
     private static PendingAuditEvent describe(RespCommandContext call, AuditRule rule) {
         PendingAuditEvent event = newEvent(call, rule);
         if (rule.kind() == AuditRule.Kind.KEY_DELETION) {
-            event.showKeys(call.count() - 1, index -> call.utf8(index + 1));
+            event.showKeys(call.count() - 1, index -> textOf(call, index + 1));
             return event;
         }
         int first = rule.subcommand().isEmpty() ? 1 : 2;
         if (rule.kind() == AuditRule.Kind.SETTINGS) {
             StringJoiner names = new StringJoiner(", ");
             for (int index = first; index < call.count(); index += 2) {
-                names.add(call.utf8(index));
+                names.add(textOf(call, index));
             }
             event.show(rule.arguments().getFirst(), names.toString());
             return event;
         }
         for (int index = 0; index < rule.arguments().size() && first + index < call.count(); index++) {
-            event.show(rule.arguments().get(index), call.utf8(first + index));
+            event.show(rule.arguments().get(index), textOf(call, first + index));
         }
         return event;
+    }
+
+    /** The command has been executed, so its limit on heap copies must not fail it any more. */
+    private static String textOf(RespCommandContext call, int index) {
+        return new String(call.arguments().prefix(index, ARGUMENT_BYTES_MAX), StandardCharsets.UTF_8);
     }
 
     private static PendingAuditEvent newEvent(RespCommandContext call, AuditRule rule) {

@@ -310,6 +310,22 @@ final class AuditedCommandsTest {
     }
 
     @Test
+    void deletionWhoseKeysExceedTheHeapLimitOfACommandIsExecutedAndAudited() throws IOException {
+        try (TestServer own = TestServer.start("persistence.enabled=false");
+                RespClient client = new RespClient(own.respPort())) {
+            String[] deletion = IntStream.rangeClosed(0, 320_000)
+                    .mapToObj(i -> i == 0 ? "DEL" : "session:" + i)
+                    .toArray(String[]::new);
+            assertThat(client.call("SET", "session:7", "1")).isEqualTo("OK");
+
+            assertThat(client.call(deletion)).isEqualTo(1L);
+
+            assertThat(new CommandLineDriver(own.httpPort(), own.respPort()).printed("audit", ""))
+                    .contains("keys=320000", "prefix=session:");
+        }
+    }
+
+    @Test
     void commandLinePrintsTheRestoreCommandOfTheLatestDestructiveEvent() throws IOException {
         redis("SET a 1", "FLUSHALL");
         long until = latest().required("restore_until_ms").asLong();
