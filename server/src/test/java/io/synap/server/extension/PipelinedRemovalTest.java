@@ -58,4 +58,22 @@ final class PipelinedRemovalTest {
             assertThat(room.scan()).hasSize(EVENTS - 1).allMatch(event -> event.value().length == 2);
         }
     }
+
+    @Test
+    void replacementFreesItsOwnSpaceWhenMemoryIsFull(@TempDir Path folder) throws IOException {
+        try (TestServer server = TestServer.start("persistence.dir=" + folder, "memory.max=16mb");
+                SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
+            RoomHandle room = new RoomHandle(client, "r");
+            room.getOrCreate(RoomSettings.unchanged());
+            room.publish(NewEvent.of(new byte[1_000_000]));
+            int keys = 0;
+            while ("OK".equals(server.redis("SET", "k" + keys, "x".repeat(20_000)))) {
+                assertThat(++keys).isLessThan(1000);
+            }
+
+            room.replaceAllPresent(room.scan().toList(), _ -> NewEvent.of(new byte[100_000]));
+
+            assertThat(room.scan()).singleElement().matches(event -> event.value().length == 100_000);
+        }
+    }
 }

@@ -2,6 +2,7 @@ package io.synap.extension.storage;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
@@ -182,15 +184,28 @@ public sealed class RoomHandle permits CompactedTable {
         return pipelineRemovals(offsets, this::removeAsync);
     }
 
-    /** Removes the events that still exist, each in one transaction with the append of its replacement. */
+    /**
+     * Removes the events that still exist, each in one transaction with the append of its replacement. If there is no space
+     * for both, an event is removed first, and is lost if the append then fails.
+     */
     public void replaceAllPresent(
             List<RoomEvent<byte[]>> events, Function<RoomEvent<byte[]>, NewEvent<byte[]>> replacement) {
-        var _ = pipelineRemovals(events.stream(), event -> {
-            Transaction transaction = client.transaction();
-            // The removal comes first, so that a full room does not drop its oldest event.
-            var unusedRemoval = transaction.rooms(Codec.bytes()).remove(name, event.offset());
-            var unusedAppend = transaction.rooms(Codec.bytes()).publish(name, replacement.apply(event));
-            return transaction.commit();
+        var _ = pipelineRemovals(events.stream(), event -> replaceAsync(event.offset(), replacement.apply(event)));
+    }
+
+    private CompletionStage<Void> replaceAsync(long offset, NewEvent<byte[]> replacement) {
+        Transaction transaction = client.transaction();
+        // The removal comes first, so that a full room does not drop its oldest event.
+        var unusedRemoval = transaction.rooms(Codec.bytes()).remove(name, offset);
+        var unusedAppend = transaction.rooms(Codec.bytes()).publish(name, replacement);
+        return transaction.commit().exceptionallyCompose(failure -> {
+            if (Caller.cause(failure) instanceof SynapClientException refusal
+                    && (refusal.is(ErrorCode.OUT_OF_MEMORY) || refusal.is(ErrorCode.DISK_FULL))) {
+                return removeAsync(offset)
+                        .thenCompose(_ -> rooms.async().publish(name, replacement))
+                        .thenAccept(_ -> {});
+            }
+            return CompletableFuture.failedStage(failure);
         });
     }
 
