@@ -71,8 +71,11 @@ final class FolderStreamImporter {
         try {
             return partition >= 0 && partition < livePartitionCount(Bytes.of(TopicPartitioner.topicOfRoom(room)));
         } catch (SynapClientException e) {
-            // Not every room name is valid for a topic.
-            if (!e.is(ErrorCode.TOPIC_NOT_FOUND) && !e.is(ErrorCode.INVALID_ARGUMENT)) {
+            // Not every room name is valid for a topic. Only a replacement can harm a topic that the user cannot see.
+            boolean isHarmless = e.is(ErrorCode.TOPIC_NOT_FOUND)
+                    || e.is(ErrorCode.INVALID_ARGUMENT)
+                    || (e.is(ErrorCode.NO_PERMISSION) && !replaces);
+            if (!isHarmless) {
                 throw e;
             }
             return false;
@@ -90,6 +93,7 @@ final class FolderStreamImporter {
         if (!summary.attempt("topic " + topic, () -> createTopic(topic, partitionCount))) {
             return;
         }
+        List<Bytes> liveGroups = liveGroupsOf(topic);
         List<Result> results = new ArrayList<>();
         for (int partition = 0; partition < partitionCount; partition++) {
             StreamRoom room = streams.partition(topic, partition);
@@ -104,7 +108,7 @@ final class FolderStreamImporter {
         }
         copyGroups(Source.TOPIC, topic, results);
         if (results.contains(Result.COPIED)) {
-            for (Bytes group : liveGroupsOf(topic)) {
+            for (Bytes group : liveGroups) {
                 var _ = summary.attempt("group " + group, () -> rewindGroup(group, topic, results));
             }
         }
