@@ -52,7 +52,8 @@ final class PipelinedRemovalTest {
             room.remove(7);
 
             assertThatExceptionOfType(SynapClientException.class)
-                    .isThrownBy(() -> room.replaceAllPresent(events.subList(0, 1), _ -> NewEvent.of(new byte[100_000])));
+                    .isThrownBy(
+                            () -> room.replaceAllPresent(events.subList(0, 1), _ -> NewEvent.of(new byte[100_000])));
             room.replaceAllPresent(events, _ -> NewEvent.of(new byte[2]));
 
             assertThat(room.scan()).hasSize(EVENTS - 1).allMatch(event -> event.value().length == 2);

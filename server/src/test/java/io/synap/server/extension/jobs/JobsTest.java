@@ -274,8 +274,8 @@ class JobsTest {
             ids.add(exchange.getRequestHeaders().getFirst("webhook-id"));
             MockHttpServer.respond(exchange, 204, "");
         })) {
-            JobQueueFixture jobs =
-                    new JobQueueFixture(SERVER, "'handler':'webhook','url':'http://127.0.0.1:" + receiver.port() + "/'");
+            JobQueueFixture jobs = new JobQueueFixture(
+                    SERVER, "'handler':'webhook','url':'http://127.0.0.1:" + receiver.port() + "/'");
 
             jobs.await(jobs.run("{'key':'k','replace':true}"), "completed");
             jobs.await(jobs.run("{'key':'k','replace':true}"), "completed");
