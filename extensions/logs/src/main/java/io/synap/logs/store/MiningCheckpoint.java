@@ -19,6 +19,8 @@ import java.util.Set;
  * @param nextRemineEnd the end of the re-mining that follows this one; empty if none
  * @param purgedPatterns the edited patterns that may come from a purged source. Those without entries are removed at
  *     the end of re-mining
+ * @param purgeOffset while the message at {@code inputOffset} purges a source, its records before this offset can be removed
+ *     without a subtraction; otherwise 0
  * @param lines the total over all sources, including deleted ones
  * @param problems the line count per {@link IngestProblem} name
  * @param patterns the number of stored patterns
@@ -38,6 +40,7 @@ public record MiningCheckpoint(
         boolean remineSubtracts,
         String nextRemineEnd,
         Set<Long> purgedPatterns,
+        long purgeOffset,
         long lines,
         long entries,
         long bytes,
@@ -50,7 +53,7 @@ public record MiningCheckpoint(
         Map<Long, Refusal> refusals) {
     /** The state before the first checkpoint. */
     public static final MiningCheckpoint NONE = new MiningCheckpoint(
-            0, 0, 0, -1, "", false, "", Set.of(), 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
+            0, 0, 0, -1, "", false, "", Set.of(), 0, 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
 
     public MiningCheckpoint {
         // Checkpoints of earlier versions lack these fields.

@@ -365,6 +365,37 @@ class ProjectLogConsumerTest {
         assertThat(storedPatterns()).hasSize(3).noneMatch(pattern -> pattern.contains("Zelda"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void interruptedPurgeSubtractsEachRecordOnce(boolean hasExpiredRecords) {
+        if (hasExpiredRecords) {
+            send("app", List.of("cache is full"));
+            finish(consumer(MEMORY));
+            var _ = rooms.records().trim(new Trim.KeepEvents(0));
+        }
+        // The removals fail about three times.
+        IntStream.range(0, 100).forEach(_ -> send("file", List.of("cache is full")));
+        send("app", List.of("cache is full"));
+        finish(consumer(MEMORY));
+        control(MiningControlMessage.PURGE_SOURCE, "file");
+        Transport failing = new FailingTransport(server.transport(), new Random(TestSeed.get()));
+        LogProjectRooms faulty = new LogProjectRooms(SynapClient.over(failing, new ClientOptions()), "shop");
+
+        Eventually.until(() -> finishesOn(faulty));
+
+        assertThat(bodies()).hasSize(1);
+        assertThat(countedByPatterns()).isEqualTo(hasExpiredRecords ? 2 : 1);
+    }
+
+    private boolean finishesOn(LogProjectRooms faulty) {
+        try {
+            finish(new ProjectLogConsumer(faulty, MEMORY, bytes -> bytes, counters));
+            return true;
+        } catch (SynapClientException e) {
+            return false;
+        }
+    }
+
     @Test
     void purgeDuringARemineLeavesThePatternsThatWereLastUsedBeforeTheFile() {
         IntStream.range(0, 5).forEach(source -> send("source" + source, List.of("cache is full")));
@@ -437,6 +468,7 @@ class ProjectLogConsumerTest {
                 rooms.records(),
                 new LogPatternRegistry(MEMORY),
                 rooms.checkpoint(),
+                () -> {},
                 () -> {},
                 _ -> commits.forEach(Runnable::run),
                 (_, _) -> {});

@@ -42,12 +42,16 @@ import org.jspecify.annotations.Nullable;
 final class PatternReminer {
     private static final int PAGE_EVENTS = 16;
 
+    /** The purge offset of a purge that clears all counts afterwards, and therefore subtracts nothing. */
+    private static final long PURGE_RESETS_COUNTS = Long.MAX_VALUE;
+
     private final RoomHandle records;
     private final LogPatternRegistry patterns;
 
     /** Runs before the patterns of one batch change. It commits if they might not fit into the checkpoint. */
     private final Runnable beforeChange;
 
+    private final Runnable commit;
     private final Consumer<List<FormerPattern>> formerPatternStore;
 
     /** Gets the id of an event that cannot be read, and the reason. */
@@ -59,17 +63,20 @@ final class PatternReminer {
     private boolean subtracts;
     private String nextEndStreamId;
     private final Set<Long> purgedPatterns;
+    private long purgeOffset;
 
     PatternReminer(
             RoomHandle records,
             LogPatternRegistry patterns,
             MiningCheckpoint checkpoint,
             Runnable beforeChange,
+            Runnable commit,
             Consumer<List<FormerPattern>> formerPatternStore,
             BiConsumer<String, String> unreadableListener) {
         this.records = records;
         this.patterns = patterns;
         this.beforeChange = beforeChange;
+        this.commit = commit;
         this.formerPatternStore = formerPatternStore;
         this.unreadableListener = unreadableListener;
         offset = checkpoint.remineOffset();
@@ -77,6 +84,7 @@ final class PatternReminer {
         subtracts = checkpoint.remineSubtracts();
         nextEndStreamId = checkpoint.nextRemineEnd();
         purgedPatterns = new HashSet<>(checkpoint.purgedPatterns());
+        purgeOffset = checkpoint.purgeOffset();
     }
 
     boolean isRunning() {
@@ -101,6 +109,10 @@ final class PatternReminer {
 
     Set<Long> purgedPatterns() {
         return purgedPatterns;
+    }
+
+    long purgeOffset() {
+        return purgeOffset;
     }
 
     /** Starts to re-mine the records before this stream id. Later records are counted as they arrive. */
@@ -142,12 +154,12 @@ final class PatternReminer {
 
     /**
      * Removes a source's records and its text from the patterns, and starts to re-mine the other records, which provide
-     * the examples and values again.
+     * the examples and values again. It continues a purge that was interrupted. Call {@link #endPurge} afterwards.
      *
      * @param progress null if the source is unknown, as in a repeated request
      */
     void purge(String source, @Nullable LogSourceProgress progress, String beforeId) {
-        boolean wasComplete = isComplete(records.info());
+        boolean wasComplete = purgeOffset == PURGE_RESETS_COUNTS || (purgeOffset == 0 && isComplete(records.info()));
         long firstMillis = progress == null ? 0 : progress.firstMillis();
         Iterator<List<RoomEvent<byte[]>>> pages = records.events(
                         progress == null ? From.first() : From.streamId(firstMillis + "-0"))
@@ -159,11 +171,21 @@ final class PatternReminer {
         long subtracted = 0;
         while (pages.hasNext()) {
             List<RoomEvent<byte[]>> page = pages.next();
-            // The removal comes first, so that a repeated request cannot subtract a record twice.
-            records.removeAllPresent(page.stream().map(RoomEvent::offset));
-            for (RoomEvent<byte[]> event : page) {
-                subtracted += wasComplete ? 0 : subtractIfCounted(event);
+            long offsetBefore = purgeOffset;
+            if (wasComplete) {
+                purgeOffset = PURGE_RESETS_COUNTS;
             }
+            for (RoomEvent<byte[]> event : page) {
+                if (event.offset() >= purgeOffset) {
+                    subtracted += subtractIfCounted(event);
+                    purgeOffset = event.offset() + 1;
+                }
+            }
+            // The commit comes first, because a record that is gone after a crash can no longer be subtracted.
+            if (purgeOffset != offsetBefore) {
+                commit.run();
+            }
+            records.removeAllPresent(page.stream().map(RoomEvent::offset));
         }
         boolean hasExpired = progress == null || subtracted < progress.entries();
         long lastMillis = progress == null ? Long.MAX_VALUE : progress.lastMillis();
@@ -180,6 +202,11 @@ final class PatternReminer {
                 || isKnown) {
             start(beforeId, /* resetsCounts= */ false, source);
         }
+    }
+
+    /** Forgets the progress of a purge. The next checkpoint must be past its request. */
+    void endPurge() {
+        purgeOffset = 0;
     }
 
     /** Returns the number of the event's entries, which the patterns no longer count afterwards. */

@@ -152,6 +152,7 @@ final class ProjectLogConsumer {
                 patterns,
                 last,
                 this::beforeReminingChange,
+                this::forceCommit,
                 this::storeFormerPatterns,
                 this::reportUnreadableEvent);
         // Loading the other patterns must not discard these, and a crash can leave them without a running re-mining.
@@ -383,6 +384,7 @@ final class ProjectLogConsumer {
                     ErrorCode.HISTORY_UNREADABLE,
                     "a history file of the project is damaged or missing");
         }
+        reminer.endPurge();
     }
 
     private void removeRecordsAndRemine(String source, String beforeId) {
@@ -430,10 +432,12 @@ final class ProjectLogConsumer {
     }
 
     private void storeFormerPatterns(List<FormerPattern> former) {
-        formerPages.store(former, checkpointStore, () -> {
-            markDirty();
-            commit();
-        });
+        formerPages.store(former, checkpointStore, this::forceCommit);
+    }
+
+    private void forceCommit() {
+        markDirty();
+        commit();
     }
 
     private void beforeReminingChange() {
@@ -485,6 +489,7 @@ final class ProjectLogConsumer {
                 reminer.subtracts(),
                 reminer.nextEndStreamId(),
                 reminer.purgedPatterns(),
+                reminer.purgeOffset(),
                 total.lines,
                 total.entries,
                 total.bytes,
