@@ -46,6 +46,16 @@ final class OversizedArgumentsTest {
         assertThat(call(command, Collections.nCopies(400_000, "1"))).startsWith("-LIMITREACHED the names");
     }
 
+    @Test
+    void claimThatIsAcceptedCannotReachTheLimitInALaterStep() throws IOException {
+        String room = "r".repeat(500);
+        var _ = call("XGROUP CREATE " + room + " group 0 MKSTREAM", List.of());
+        // The ids leave space for 50 copies of the name, and take more than 150 steps.
+        List<String> ids = Collections.nCopies(341_800, "1");
+
+        assertThat(call("XCLAIM " + room + " group consumer 0", ids)).startsWith("*0");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"XPENDING room", "XINFO CONSUMERS room"})
     void errorReplyTruncatesAOneMegabyteArgumentInsteadOfEchoingItInFull(String command) throws IOException {

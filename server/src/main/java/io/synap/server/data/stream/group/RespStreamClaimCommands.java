@@ -63,7 +63,8 @@ final class RespStreamClaimCommands {
             call.arguments().chargeHeapCopy(idsEnd);
             idsEnd++;
         }
-        call.runResumable(new ClaimSteps(idsEnd, parseClaimOptions(call, idsEnd, minIdleMillis)));
+        call.runResumable(
+                new ClaimSteps(call.arguments().bytes(1), idsEnd, parseClaimOptions(call, idsEnd, minIdleMillis)));
     }
 
     /**
@@ -71,10 +72,14 @@ final class RespStreamClaimCommands {
      * waiting for a busy shard.
      */
     private final class ClaimSteps implements ResumableCommand {
+        /** Copied once, because each copy counts towards the command's limit, which must not fail a later step. */
+        private final byte[] room;
+
         private final int idsEnd;
         private final Claim options;
 
-        ClaimSteps(int idsEnd, Claim options) {
+        ClaimSteps(byte[] room, int idsEnd, Claim options) {
+            this.room = room;
             this.idsEnd = idsEnd;
             this.options = options;
         }
@@ -97,7 +102,7 @@ final class RespStreamClaimCommands {
             RespReplyEncoder partialReply = progress.partialReply(call);
             // The first pass changes nothing and only finds the events to load from disk. The second pass claims them.
             deliveries.executeAtomically(
-                    List.of(call.arguments().bytes(1)),
+                    List.of(room),
                     () -> forEachChunk(
                             ids,
                             chunk -> deliveries.claim(
