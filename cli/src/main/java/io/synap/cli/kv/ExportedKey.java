@@ -42,8 +42,8 @@ final class ExportedKey {
     }
 
     /** The line of a key that expires, as JSON. */
-    static Value toJsonLine(Value key, Value value, Value deadlineMillis) {
-        return fields(key, value).value("expire_at_ms", deadlineMillis).build();
+    static Value toJsonLine(Value key, Value value, long deadlineMillis) {
+        return fields(key, value).number("expire_at_ms", deadlineMillis).build();
     }
 
     private static CliResultBuilder fields(Value key, Value value) {

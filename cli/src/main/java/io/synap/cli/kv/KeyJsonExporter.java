@@ -113,19 +113,25 @@ final class KeyJsonExporter {
                     Value value = found.get("value");
                     return found.get("ttl_ms").isNull()
                             ? CompletableFuture.completedStage(Optional.of(ExportedKey.toJsonLine(key, value)))
-                            : addExpiry(client, key, value);
+                            : addExpiry(client, key, value, found.get("ttl_ms").integer());
                 });
     }
 
-    /** A key that has lost its TTL meanwhile is read again, because its former value must not be exported without one. */
-    private static CompletionStage<Optional<Value>> addExpiry(SynapClient client, Value key, Value value) {
+    /**
+     * The key can have been overwritten meanwhile, and its former value must not outlive its own TTL. So a later expiry is
+     * cut back, and a key without one is read again.
+     */
+    private static CompletionStage<Optional<Value>> addExpiry(
+            SynapClient client, Value key, Value value, long valueTtlMillis) {
         return client.command("kv.ttl", Arguments.none().bytes("key", key.bytes()))
                 .thenCompose(ttl -> {
-                    Value deadlineMillis = ttl.get("expire_at_ms");
-                    return deadlineMillis.isNull()
-                            ? readLine(client, key)
-                            : CompletableFuture.completedStage(
-                                    Optional.of(ExportedKey.toJsonLine(key, value, deadlineMillis)));
+                    if (ttl.get("expire_at_ms").isNull()) {
+                        return readLine(client, key);
+                    }
+                    long extensionMillis = Math.max(0, ttl.get("ttl_ms").integer() - valueTtlMillis);
+                    long deadlineMillis = ttl.get("expire_at_ms").integer() - extensionMillis;
+                    return CompletableFuture.completedStage(
+                            Optional.of(ExportedKey.toJsonLine(key, value, deadlineMillis)));
                 });
     }
 }

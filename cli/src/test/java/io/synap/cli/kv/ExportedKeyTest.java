@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.synap.cli.output.JsonValueFormatter;
-import io.synap.cli.output.JsonValueParser;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
@@ -15,8 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ExportedKeyTest {
     @Test
     void keyValueAndExpirySurviveExportToAJsonLineAndImport() {
-        Value line = ExportedKey.toJsonLine(
-                new Value.Text("k"), new Value.Json("{\"a\": 1}"), JsonValueParser.parse("1900000000000"));
+        Value line = ExportedKey.toJsonLine(new Value.Text("k"), new Value.Json("{\"a\": 1}"), 1_900_000_000_000L);
         String text = JsonValueFormatter.of(line);
         assertThat(text).isEqualTo("{\"key\":\"k\",\"value\":\"{\\\"a\\\": 1}\",\"expire_at_ms\":1900000000000}");
         assertThat(ExportedKey.parse(text).arguments())

@@ -275,10 +275,14 @@ final class ClientCommandsTest {
                         CompletableFuture.supplyAsync(() -> synap.printed("kv export -q", ""));
                 while (!export.isDone()) {
                     setAll(writer, keys, "expiring", "EX", "1000");
+                    setAll(writer, keys, "lasting", "EXAT", "9000000000");
+                    setAll(writer, keys, "expiring", "EX", "1000");
                     setAll(writer, keys, "permanent");
                     setAll(writer, keys, "expiring", "PX", "2");
                 }
-                assertThat(export.join().lines()).noneMatch(line -> line.endsWith("\"expiring\"}"));
+                assertThat(export.join().lines())
+                        .filteredOn(line -> line.contains("\"expiring\""))
+                        .noneMatch(line -> line.endsWith("\"expiring\"}") || line.endsWith(":9000000000000}"));
             }
         }
     }
