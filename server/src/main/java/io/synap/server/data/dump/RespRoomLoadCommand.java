@@ -21,6 +21,7 @@ import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.stream.SharedGroupService;
@@ -33,6 +34,7 @@ import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.codec.RespPrefixedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -176,7 +178,7 @@ public final class RespRoomLoadCommand {
                     && live.nextOffset() >= call.integer(6)) {
                 throw new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", SAME_ROOM);
             }
-            var _ = replacedRoom(mode);
+            var _ = replacedRoom(call, mode);
             var _ = replacesKey(call, mode);
         });
         try (RoomPayloadDecoder decoder = newDecoder()) {
@@ -256,7 +258,7 @@ public final class RespRoomLoadCommand {
         long deadline = call.integer(7);
         runLocked(() -> {
             StreamRoom room = stagingRoom(call);
-            StreamRoom replaced = replacedRoom(mode);
+            StreamRoom replaced = replacedRoom(call, mode);
             boolean deletesKey = replacesKey(call, mode);
             boolean losesRoom = replaced != null && isKept(replaced, Mode.KEEP);
             if (EventId.compare(maxDeletedIdMillis, maxDeletedIdNumber, room.lastIdMillis(), room.lastIdNumber()) > 0) {
@@ -301,12 +303,27 @@ public final class RespRoomLoadCommand {
     }
 
     /** Returns the room that has the target name, if there is one. It must be replaceable. */
-    private @Nullable StreamRoom replacedRoom(Mode mode) {
+    private @Nullable StreamRoom replacedRoom(RespCommandContext call, Mode mode) {
         StreamRoom room = find(target);
         if (room != null && isKept(room, mode)) {
             throw targetExists();
         }
+        if (room != null && internalRooms.contains(room.database(), room.name()) && !isUnusedPartition(room)) {
+            requireAllConsumerGroups(call.accessFilter().permissions());
+        }
         return room;
+    }
+
+    /**
+     * The client must reset the offsets of a replaced partition, because its topic's consumer groups can be in other shard
+     * groups. A group that is hidden from the client would skip events.
+     */
+    private static void requireAllConsumerGroups(EffectivePermissions permissions) {
+        for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
+            if (!permissions.allowsAllClientRooms(needed)) {
+                throw EffectivePermissions.missingGrantError(PermissionDomain.STREAM, needed, "");
+            }
+        }
     }
 
     private boolean isKept(StreamRoom room, Mode mode) {

@@ -57,6 +57,18 @@ final class RoomLoadCommandTest extends FolderImportFixture {
     }
 
     @Test
+    void replacingAUsedPartitionNeedsAGrantOnAllGroups() throws IOException {
+        http("POST /topics/clicks {'num_partitions':2}");
+        http("POST /topics/clicks/events {'partition_id':0,'data':0}");
+        data.run("ACL SETUSER app on >a-long-password ~clicks* +@all", "AUTH app a-long-password");
+
+        assertThat(ours.call("SLOAD", "clicks/0", "START", "REPLACE", "1", "0", "0", "0", "0", "0"))
+                .startsWith("-NOPERM");
+        assertThat(ours.call("SLOAD", "clicks/1", "START", "REPLACE", "1", "0", "0", "0", "0", "0"))
+                .startsWith(":");
+    }
+
+    @Test
     void noStepDeletesTheRoomOfAUser() throws IOException {
         data.run("XADD {a}:loading:0 1-1 f 1", "EXPIRE {a}:loading:0 3600");
         String epoch = startLoad("{a}");
