@@ -19,7 +19,7 @@ public record HttpConfig(
         @Setting(value = "15500", range = "0..65535", about = "Port; 0 selects a free port.")
         int port,
 
-        @Setting(value = "10000", range = "1..1000000", about = "Maximum number of connections; more are closed.")
+        @Setting(value = "10000", range = "1..1000000", about = "Maximum number of connections; more get HTTP 503.")
         int connectionsMax,
 
         @Setting(

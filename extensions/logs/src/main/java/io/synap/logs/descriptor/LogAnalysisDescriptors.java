@@ -138,7 +138,7 @@ public final class LogAnalysisDescriptors {
             array("lines", CITED_LINE_TYPE, "Up to five lines, the most probable explanation first."));
     private static final FieldSchema ANALYSIS_RESULT_TYPE = type(
             "AnalysisResult",
-            optional(field("verdict", VERDICT_TYPE, "How the log ends, and why. Results from before 1.2 lack it.")),
+            optional(field("verdict", VERDICT_TYPE, "How the log ends, and why. A stored result can lack it.")),
             field("summary", ANALYSIS_SUMMARY_TYPE, "The record and finding counts."),
             field("quality", ANALYSIS_QUALITY_TYPE, "How far the result can be trusted."),
             array(

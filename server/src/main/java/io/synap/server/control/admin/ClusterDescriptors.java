@@ -79,7 +79,7 @@ public final class ClusterDescriptors {
             "Member",
             string("name", "The name of the member."),
             ADDRESS.about("The member's address for cluster traffic."),
-            ROLE.about("The role of the member, such as leader, follower or spare."),
+            ROLE.about("The role of the member: leader, voter, learner or spare."),
             flag("answers", "Whether the member is reachable."),
             optional(
                     integer("behind", "The member's lag in Raft log entries."),

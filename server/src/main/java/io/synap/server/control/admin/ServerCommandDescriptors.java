@@ -53,7 +53,7 @@ import java.util.Locale;
  */
 public final class ServerCommandDescriptors {
     // Arguments.
-    public static final Field NAME = string("name", "The name of the setting, client or backup.");
+    public static final Field NAME = string("name", "The name of the setting.");
     static final Field SECTION =
             string("section", "One section, such as server or memory. Without it, all sections are returned.");
     static final Field SETTING_VALUE = string("value", "The value as text, written as in config.yml.");
@@ -78,7 +78,7 @@ public final class ServerCommandDescriptors {
     // Objects, and groups of fields.
     private static final FieldSchema OPERATION_RESULT = FieldSchema.of(
             SUCCESS,
-            optional(NAME),
+            optional(NAME.about("The name of the backup.")),
             MESSAGE,
             optional(REQUEST_ID, string("room", "The room to which the result is published.")));
     private static final FieldSchema SETTING = type(
@@ -116,7 +116,7 @@ public final class ServerCommandDescriptors {
                                     "idle_ms", Format.SECONDS, "The time since its last request, in whole seconds."),
                     integer("requests", "The number of requests on the connection."),
                     flag("events", "Whether it receives server-sent events."),
-                    NAME,
+                    NAME.about("The name of the client."),
                     string("cmd", "The client's last command.")));
     private static final FieldSchema REMAINING_COPY = type(
             "RemainingCopy",
@@ -224,7 +224,7 @@ public final class ServerCommandDescriptors {
             .withSummary(
                     "Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
                             + " Prefer: respond-async.")
-            .query(NAME)
+            .query(NAME.about("The name of the backup."))
             .returns(OPERATION_RESULT);
 
     public static final CommandRoute CLUSTER_BACKUP_ROUTE = CommandRoute.post("/api/v1/cluster/backup")

@@ -381,7 +381,7 @@ public final class StreamDescriptors {
                     integer("total_consumed", "A statistic of the hivellm/synap-compatible API."),
                     integer("dropped", "A statistic of the hivellm/synap-compatible API."),
                     CommonCommandFields.CREATED_AT,
-                    GENERATION)
+                    GENERATION.about("The epoch of the room."))
             .route(CommandRoute.get("/stream/{room}/stats").compatible());
     public static final CommandSpec XINFO = ALL.declare(
                     Permission.READ, "stream.xinfo", "Describes rooms, groups and consumers.")

@@ -198,7 +198,7 @@ public final class TopicDescriptors {
             .route(CONSUME_ROUTE)
             .route(post("/topics/{topic}/partitions/{partition}/consume").compatible());
     public static final CommandSpec TOPIC_SUBSCRIBE = TOPIC_COMMANDS
-            .watch("topic.subscribe", "Subscribes to the events of a partition.")
+            .watch("topic.subscribe", "Subscribes to the events of a topic's partitions.")
             .takes(
                     StreamDescriptors.SUBSCRIPTION_START,
                     optional(
@@ -207,7 +207,7 @@ public final class TopicDescriptors {
                     CommonCommandFields.SUBSCRIPTION_OPTIONS)
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_UNSUBSCRIBE = TOPIC_COMMANDS
-            .watch("topic.unsubscribe", "Ends a subscription to a partition.")
+            .watch("topic.unsubscribe", "Ends a subscription to a topic.")
             .takes(CommonCommandFields.SUBSCRIPTION)
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
