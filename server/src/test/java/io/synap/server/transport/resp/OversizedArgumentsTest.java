@@ -50,8 +50,8 @@ final class OversizedArgumentsTest {
     void claimThatIsAcceptedCannotReachTheLimitInALaterStep() throws IOException {
         String room = "r".repeat(500);
         var _ = call("XGROUP CREATE " + room + " group 0 MKSTREAM", List.of());
-        // The ids leave space for 50 copies of the name, and take more than 150 steps.
-        List<String> ids = Collections.nCopies(341_800, "1");
+        // The ids leave space for one copy of the name.
+        List<String> ids = Collections.nCopies(342_380, "1");
 
         assertThat(call("XCLAIM " + room + " group consumer 0", ids)).startsWith("*0");
     }
