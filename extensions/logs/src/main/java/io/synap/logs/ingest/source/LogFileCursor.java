@@ -6,6 +6,8 @@ import io.synap.logs.parse.LogLineReader;
 import io.synap.protocol.text.TextEncoding;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -48,16 +50,18 @@ record LogFileCursor(
          */
         void accept(String text, boolean isRest, boolean isTruncated);
 
-        /** Receives the fields of the object that wraps the entries of an export. */
-        default void acceptEnvelopeFields(String text) {
-            accept(text, /* isRest= */ false, /* isTruncated= */ false);
+        /** Whether it also gets the fields of the object that wraps the entries of an export. */
+        default boolean acceptsEnvelopeFields() {
+            return true;
         }
     }
 
     /** A consumer for a polled response, whose envelope describes the response and changes with each poll. */
     interface EntryConsumer extends LineConsumer {
         @Override
-        default void acceptEnvelopeFields(String text) {}
+        default boolean acceptsEnvelopeFields() {
+            return false;
+        }
     }
 
     /** The offset at which the next chunk must start to include the bytes that {@link #tail} covers. */
@@ -100,7 +104,7 @@ record LogFileCursor(
                 : needsFormatDetection(chunk, chunkOffset, charset) ? detectExport(chunk, charset, isFinal) : null;
         if (splitter != null) {
             splitter.open(unread.text(), unread.start);
-            return consumeExportEntries(splitter, unread, chunk, chunkOffset, charset, consumer);
+            return consumeExportEntries(splitter, unread, chunk, chunkOffset, charset, isFinal, consumer);
         }
         byte[] bytes = unread.bytes;
         int limit = unread.limit;
@@ -154,7 +158,7 @@ record LogFileCursor(
 
     /**
      * Reads the entries of a JSON or CSV export. The cursor stops before the closing brackets, because a writer
-     * overwrites them to append an entry.
+     * overwrites them to append an entry. So an envelope's fields wait for the next entry, or for the end of the log.
      */
     private LogFileCursor consumeExportEntries(
             ExportSplitter splitter,
@@ -162,25 +166,32 @@ record LogFileCursor(
             ByteBuffer chunk,
             long chunkOffset,
             Charset charset,
+            boolean isFinal,
             LineConsumer consumer) {
         int position = splitter.offset();
         String splitterState = export;
+        List<String> envelopeFields = new ArrayList<>();
         for (int entries = 0, chars = 0;
                 splitter.hasPendingRest() || (entries < LINES_MAX && chars < EXPORT_CHARS_MAX);
                 entries++) {
             String entry = splitter.next();
+            boolean isEntry = entry != null && !splitter.isEnvelopeFields();
+            if (entry != null && !isEntry && consumer.acceptsEnvelopeFields()) {
+                envelopeFields.add(entry);
+            }
+            boolean endsWithFields = entry == null && isFinal && !envelopeFields.isEmpty();
             // Advance after each entry, and also across an overlong stretch without one, so that the cursor cannot
             // stall.
-            if (entry != null || splitter.offset() - position > LogLineReader.LINE_BYTES_MAX) {
+            if (isEntry || endsWithFields || splitter.offset() - position > LogLineReader.LINE_BYTES_MAX) {
                 position = splitter.offset();
                 splitterState = splitter.save();
+                envelopeFields.forEach(fields -> consumer.accept(fields, /* isRest= */ false, /* isTruncated= */ false));
+                envelopeFields.clear();
             }
             if (entry == null) {
                 break;
             }
-            if (splitter.isEnvelopeFields()) {
-                consumer.acceptEnvelopeFields(entry);
-            } else {
+            if (isEntry) {
                 consumer.accept(entry, splitter.isRest(), splitter.isTruncated());
             }
             chars += entry.length();

@@ -73,6 +73,17 @@ class LogFileCursorTest {
     }
 
     @Test
+    void fieldsAfterTheArrayOfAGrowingEnvelopeAreReadWhenTheFileEnds() {
+        String grown = "{\"app\":\"a\",\"logs\":[" + ENTRY + "," + ENTRY + "],\"count\":2}\n";
+        LogFileCursor cursor = read(LogFileCursor.START, "{\"app\":\"a\",\"logs\":[" + ENTRY + "],\"count\":1}\n");
+
+        var _ = read(cursor, grown)
+                .consumeLines(bytes(grown), 0, TextEncoding.UTF_8, /* isFinal= */ true, (text, _, _) -> lines.add(text));
+
+        assertThat(lines).containsExactly("{\"app\":\"a\"}", ENTRY, ENTRY, "{\"count\":2}");
+    }
+
+    @Test
     void cursorStartingAtEndOfFileUsesTheCsvHeader() {
         String file = "level;msg\n" + ROW.repeat(200);
 
