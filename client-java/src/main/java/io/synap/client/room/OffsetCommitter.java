@@ -203,8 +203,12 @@ final class OffsetCommitter {
                 return CompletableFuture.failedStage(
                         SynapClientException.ofServer(ErrorCode.STALE_GENERATION.name(), "the group is rebalancing"));
             }
-            inTransaction.add(partition);
             known = committed.get(partition);
+            if (known != null && known >= nextOffset) {
+                return CompletableFuture.failedStage(
+                        SynapClientException.ofServer(ErrorCode.STALE_GENERATION.name(), "the event is committed"));
+            }
+            inTransaction.add(partition);
             epoch = ownershipEpochs.get(partition);
         }
         Arguments place = Arguments.none().text("group_id", assignment.group()).integer("partition_id", partition);

@@ -21,6 +21,7 @@ import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.transaction.Condition;
 import io.synap.client.transaction.Transaction;
 import io.synap.client.transport.Caller;
+import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.server.Eventually;
@@ -357,6 +358,26 @@ final class TransactionClientTest {
         }
 
         assertThat(client.queues().blocking().stats("batch").deadLetters()).isEqualTo(2);
+    }
+
+    @Test
+    void transactionThatOutlivesItsHandlerCannotMoveTheOffsetBack() {
+        createGroup("outlived", 4);
+        Transaction late = client.transaction();
+        var _ = late.lists(Codec.text()).addLast("outlived:seen", List.of("late"));
+
+        try (Worker _ = client.rooms().orderedWorker("outlived").handle(event -> {
+            if (event.offset() == 0) {
+                late.commitOffset(event);
+                throw new PermanentFailureException("skipped");
+            }
+        })) {
+            assertThat(recordedAtOffset("outlived", 4)).isEmpty();
+
+            assertThat(catchThrowableOfType(SynapClientException.class, late::commitAndWait))
+                    .isNotNull();
+            assertThat(recordedAtOffset("outlived", 4)).isEmpty();
+        }
     }
 
     private void createGroup(String name, int events) {
