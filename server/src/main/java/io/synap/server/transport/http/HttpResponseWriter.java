@@ -87,9 +87,7 @@ final class HttpResponseWriter {
      * @return a callback that releases the response's budget; run it before sending
      */
     Runnable detachResponse(HttpServerExchange exchange) {
-        exchange.body.release();
-        // Cleared because it references the parsed body.
-        exchange.transformingCall = null;
+        exchange.releaseBody();
         int length;
         if (exchange.largeBody != null) {
             length = LargeValueBody.SLICE_BYTES;

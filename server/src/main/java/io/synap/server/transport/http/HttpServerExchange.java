@@ -32,6 +32,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -225,7 +226,19 @@ public final class HttpServerExchange extends PendingReply {
             return false;
         }
         String length = header(HeaderNames.CONTENT_LENGTH);
-        return length == null ? header(HeaderNames.TRANSFER_ENCODING) != null : !length.equals("0");
+        if (length != null) {
+            return !length.equals("0");
+        }
+        // HTTP/2 announces a body of unknown length with no header.
+        return header(HeaderNames.TRANSFER_ENCODING) != null || request.version() == HttpVersion.HTTP_2;
+    }
+
+    /** Releases the body's memory reservation, and drops everything that references the parsed body. */
+    void releaseBody() {
+        body.release();
+        call = null;
+        fields = null;
+        transformingCall = null;
     }
 
     /** Whether the content type of the body is JSON. */

@@ -1,18 +1,24 @@
 package io.synap.server.transport.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.engine.Shard;
+import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.TestSeed;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** In a cluster no reply and no event shows uncommitted data. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
@@ -94,6 +100,56 @@ class CommittedRepliesTest {
                     "{'command':'" + line.substring(0, space) + "','payload':" + line.substring(space + 1) + "}");
             check(line, answer);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {"/api/v1/transactions|%s", "/api/v1/command|{'command':'transaction.run','payload':%s}"})
+    void responseThatWaitsForItsCommitDoesNotKeepTheRequestBody(String path, String envelope) throws IOException {
+        // The second step logs nothing, because the key exists.
+        String steps = "{'commands':[{'command':'kv.incr','payload':{'key':'k'}},"
+                + "{'command':'kv.set','payload':{'key':'k','nx':true,'value':'" + "x".repeat(1_000_000) + "'}}]}";
+        String body = envelope.replace("%s", steps).replace('\'', '"');
+        byte[] request = ("POST " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                        + "Connection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
+                .getBytes(UTF_8);
+        assertThat(server.exchange(new String(request, UTF_8))).contains("\"written\":false");
+        List<Socket> clients = new ArrayList<>();
+        long heapBefore = usedHeapBytes();
+        server.majority().hold();
+        try {
+            for (int i = 0; i < 40; i++) {
+                long executed = operationsOn("k");
+                clients.add(server.connect());
+                clients.getLast().getOutputStream().write(request);
+                Eventually.until(() -> operationsOn("k") > executed);
+            }
+            assertThat(usedHeapBytes() - heapBefore).isLessThan(25 << 20);
+        } finally {
+            server.majority().release();
+        }
+        for (Socket client : clients) {
+            try (client) {
+                assertThat(client.getInputStream().readAllBytes()).asString(UTF_8).contains("\"written\":false");
+            }
+        }
+    }
+
+    private long operationsOn(String key) {
+        Shard shard = server.node().engine().shard(HashSlots.shardOf(key.getBytes(UTF_8)));
+        shard.lock();
+        try {
+            return shard.sequence();
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    private static long usedHeapBytes() {
+        System.gc();
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
 
     @Test

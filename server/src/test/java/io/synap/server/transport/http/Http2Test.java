@@ -124,6 +124,22 @@ class Http2Test {
     }
 
     @Test
+    void deleteWithABodyOfUnknownLengthIsRefused() {
+        String path = "/api/v1/kv/conditional";
+        assertThat(ask("PUT", path, key, "{\"value\":\"v\"}").statusCode()).isIn(200, 201);
+        var condition = BodyPublishers.fromPublisher(BodyPublishers.ofString("{\"if_version\":7}"));
+
+        assertThat(begin(request("DELETE", path, key, "").method("DELETE", condition))
+                        .join()
+                        .statusCode())
+                .isEqualTo(400);
+
+        TestRequest withoutBody =
+                TestRequest.to("https://localhost:" + port + path).delete().authorization(key);
+        assertThat(begin(withoutBody).join().statusCode()).isEqualTo(204);
+    }
+
+    @Test
     void requestsOnOneConnectionCanAuthenticateAsDifferentUsers() {
         // The connection of the previous test closes asynchronously.
         Eventually.until(
