@@ -55,8 +55,9 @@ final class PowerCutServer implements AutoCloseable {
     /** The server writes these in the background: the audit log and completion events. */
     private static final List<String> BACKGROUND_NAMES = List.of("synap-audit", "request_", "user_");
 
-    /** The worker of API monitoring stores these at a fixed time after an earlier request, so they can recur in every attempt. */
-    private static final String OPEN_WINDOWS = ReservedNames.PREFIX + "open-windows:";
+    /** Workers store these at a fixed time after an earlier request, so they can recur in every attempt. */
+    private static final List<String> WORKER_NAMES =
+            List.of(ReservedNames.PREFIX + "open-windows:", LogProjectRooms.RECORDS);
 
     /** Of the extensions' rooms and queues, these receive what clients send. */
     private static final List<String> INTAKE_NAMES = List.of(
@@ -154,7 +155,7 @@ final class PowerCutServer implements AutoCloseable {
                 || (isOfExtension(command)
                         && command.writes()
                         && each.isOfExtension()
-                        && !each.name().startsWith(OPEN_WINDOWS));
+                        && WORKER_NAMES.stream().noneMatch(each.name()::startsWith));
         if (lost.stream().anyMatch(LoggedOperation::isOwn)
                 || (lost.stream().anyMatch(mayBeOwn) && durable.stream().noneMatch(mayBeOwn))) {
             losses.put(description, lost.toString());
