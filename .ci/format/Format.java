@@ -1,7 +1,9 @@
 import com.palantir.javaformat.java.Formatter;
 import com.palantir.javaformat.java.FormatterException;
+import com.palantir.javaformat.java.ImportOrderer;
 import com.palantir.javaformat.java.JavaFormatterOptions;
 import com.palantir.javaformat.java.JavaFormatterOptions.Style;
+import com.palantir.javaformat.java.RemoveUnusedImports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -52,7 +54,9 @@ final class Format {
     private static boolean differs(Path source, boolean apply) {
         try {
             String before = Files.readString(source);
-            String after = FORMATTER.formatSourceAndFixImports(before);
+            // formatSourceAndFixImports would also wrap long string literals, which doubles the time.
+            String ordered = ImportOrderer.reorderImports(before, Style.PALANTIR);
+            String after = FORMATTER.formatSource(RemoveUnusedImports.removeUnusedImports(ordered));
             boolean differs = !before.equals(after);
             if (differs && apply) {
                 Files.writeString(source, after);

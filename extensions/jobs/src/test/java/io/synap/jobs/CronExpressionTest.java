@@ -103,9 +103,9 @@ class CronExpressionTest {
     void cronExpressionWithBadSyntaxOrOutOfRangeFieldsIsRejected() {
         String wrong =
                 "|* * * *|* * * * * * *|@reboot|60 * * * *|* 24 * * *|* * 0 * *|* * 32 * *|* * * 0 *|* * * 13 *|* * *"
-                    + " * 8|*/0 * * * *|*/99 * * * *|5-1 * * * *|1-70 * * * *|1-70/2 * * * *|70/2 * * * *|1,70 * * *"
-                    + " *|1,,2 * * * *|1, * * * *|1-2-3 * * * *|1/2/3 * * * *|* * * * XYZ|MON * * * *|* * * MON *|* *"
-                    + " * * FRI-MON|* * * * JAN";
+                        + " * 8|*/0 * * * *|*/99 * * * *|5-1 * * * *|1-70 * * * *|1-70/2 * * * *|70/2 * * * *|1,70 * * *"
+                        + " *|1,,2 * * * *|1, * * * *|1-2-3 * * * *|1/2/3 * * * *|* * * * XYZ|MON * * * *|* * * MON *|* *"
+                        + " * * FRI-MON|* * * * JAN";
         for (String cron : wrong.split("\\|", -1)) {
             assertThatThrownBy(() -> TickSequence.of(cron, "UTC"), cron)
                     .isInstanceOf(SynapException.class)

@@ -40,8 +40,8 @@ final class HttpReplayRequest {
     /** Hop-by-hop headers, and headers that could route the request to an unchecked host or path. */
     private static final Pattern RESERVED_HEADERS =
             Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
-                + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
-                + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
+                    + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
+                    + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
 
     /** Routing, tracing and encoding headers of the original request. They are sent only if the caller sets them. */
     private static final Pattern STALE_HEADERS = Pattern.compile("accept-encoding|content-encoding|content-md5"

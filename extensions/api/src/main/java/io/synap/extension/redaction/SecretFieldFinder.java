@@ -27,8 +27,8 @@ public final class SecretFieldFinder {
     /** Suffixes that indicate a class name or metadata about a secret, such as {@code token_ttl}. */
     private static final Pattern DESCRIPTIVE_SUFFIX =
             Pattern.compile("(?i)(?:exception|error|manager|service|provider|filter|handler"
-                + "|controller|izer|\\.java|\\.go|\\.py|count|type|file|path|dir|url|uri|endpoint|name|ttl|length|size|expiry"
-                + "|expires|expiration|[_-]at|[_-]ms|timeout|enabled|required|policy|stdin)$");
+                    + "|controller|izer|\\.java|\\.go|\\.py|count|type|file|path|dir|url|uri|endpoint|name|ttl|length|size|expiry"
+                    + "|expires|expiration|[_-]at|[_-]ms|timeout|enabled|required|policy|stdin)$");
 
     /** Names such as {@code max_tokens}, whose numeric values are counts and not secrets. */
     private static final Pattern AMOUNT_NAME = Pattern.compile("(?i)tokens|token.?(?:budget|limit|usage|max)|^pass$");

@@ -60,7 +60,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
             prefixedKey("AKIA|ASIA", "[A-Z0-9]{12,}+"),
             prefixedKey(
                     "ghp_|gho_|ghu_|ghs_|ghr_|github_pat_|glpat-|glsa_|xoxa-|xoxb-|xoxp-|xoxr-|xapp-|AIza|ya29.|GOCSPX-|sk_live_"
-                        + "|rk_live_|sk_test_|whsec_|dop_v1_|shpat_|hvs.|pypi-AgE|dckr_pat_|sk-ant-|sk-proj-|sk-or-",
+                            + "|rk_live_|sk_test_|whsec_|dop_v1_|shpat_|hvs.|pypi-AgE|dckr_pat_|sk-ant-|sk-proj-|sk-or-",
                     "[\\w-]{10,}+"),
             prefixedKey("sk-|npm_|hf_|gsk_|xai-", "[A-Za-z0-9]{20,}+[\\w-]*+"),
             prefixedKey("SG.", "[\\w-]{16,64}\\.[\\w-]++"),

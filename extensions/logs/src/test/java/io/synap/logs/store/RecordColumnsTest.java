@@ -75,8 +75,8 @@ class RecordColumnsTest {
         byte[] stored = HexFormat.of()
                 .parseHex(
                         "02030903030fc0843de6a7b81800000001010270310429840109127328b52ffd20c85503008405066865616465720106"
-                            + "010475736572047761726e03617070103d3c2a3e20697320736c6f7730373af82ef903205bfa006d61696efb5d205741"
-                            + "524e20fcfa03616e6efbfe743102036a6f620377656202016e0131000000000500ba0ceba9c99c22c8a58e14d6c403");
+                                + "010475736572047761726e03617070103d3c2a3e20697320736c6f7730373af82ef903205bfa006d61696efb5d205741"
+                                + "524e20fcfa03616e6efbfe743102036a6f620377656202016e0131000000000500ba0ceba9c99c22c8a58e14d6c403");
 
         assertThat(LogRecord.decode(stored)).containsExactly(record, record, record);
     }

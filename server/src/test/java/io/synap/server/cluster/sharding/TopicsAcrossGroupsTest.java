@@ -387,7 +387,7 @@ class TopicsAcrossGroupsTest {
 
         String append =
                 "{'command':'stream.publish','session':'00000000000000000000000000000001','number':1,'answered_below':1,"
-                    + "'payload':{'room':'jobs/3','event':'e','data':1}}";
+                        + "'payload':{'room':'jobs/3','event':'e','data':1}}";
         assertThat(cluster.ok(1, "POST", "/command", append)
                         .at("/payload/offset")
                         .asInt(-1))

@@ -102,9 +102,9 @@ class MetricSourceRegistryTest {
         assertThat(family("synap_http_requests_total"))
                 .contains(
                         "synap_http_requests_total{method=\"GET\",path=\"/kv/{key}\",status=\"200\",status_code=\"200\"}"
-                            + " 2.0",
+                                + " 2.0",
                         "synap_http_requests_total{method=\"GET\",path=\"/kv/{key}\",status=\"404\",status_code=\"404\"}"
-                            + " 1.0",
+                                + " 1.0",
                         "synap_http_requests_total{method=\"other\",path=\"other\",status=\"405\",status_code=\"405\"}"
                                 + " 1.0");
         String labels = "{method=\"GET\",path=\"/kv/{key}\"";

@@ -237,7 +237,7 @@ final class PendingEventMemoryTest {
         assertThat(read("c")).hasSize(16);
         String script =
                 "EVAL redis.call('XCLAIM','room','g','d',0,'1-1');redis.pcall('XREADGROUP','GROUP','g','c','STREAMS','room','>');return(redis.call('XADD',unpack(ARGV)))"
-                    + " 0 ";
+                        + " 0 ";
 
         assertThat(call(script + "results MAXLEN 1 * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN results")).isEqualTo("1");

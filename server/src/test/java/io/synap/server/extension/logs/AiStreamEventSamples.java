@@ -15,7 +15,7 @@ final class AiStreamEventSamples {
                 named(
                                 "message_start",
                                 "'message':{'id':'msg_1','type':'message','role':'assistant','content':[],"
-                                    + "'model':'m','stop_reason':null,'usage':{'input_tokens':20,'output_tokens':1}}")
+                                        + "'model':'m','stop_reason':null,'usage':{'input_tokens':20,'output_tokens':1}}")
                         + named("content_block_start", "'index':0,'content_block':{'type':'text','text':''}")
                         + named("ping", "");
             case "gemini" -> candidate("'content':{'role':'model','parts':[{'text':'Let me see.','thought':true}]}", 0);
@@ -48,7 +48,7 @@ final class AiStreamEventSamples {
                 chunk("{}", isLong ? "'length'" : "'stop'")
                         + data(
                                 "{'id':'chatcmpl-1','object':'chat.completion.chunk','created':1,'model':'m','choices':[],"
-                                    + "'usage':{'prompt_tokens':20,'completion_tokens':7,'total_tokens':27}}")
+                                        + "'usage':{'prompt_tokens':20,'completion_tokens':7,'total_tokens':27}}")
                         + data("[DONE]");
         };
     }

@@ -105,7 +105,7 @@ class LokiQueryTest {
         LokiFixture project = new LokiFixture();
         String otlp =
                 "{'resourceLogs':[{'resource':{'attributes':[{'key':'service.name','value':{'stringValue':'cart'}},"
-                    + "{'key':'process.pid','value':{'intValue':7}}]},'scopeLogs':[{'logRecords':[{'body':{'stringValue':'up'}}]}]}]}";
+                        + "{'key':'process.pid','value':{'intValue':7}}]},'scopeLogs':[{'logRecords':[{'body':{'stringValue':'up'}}]}]}]}";
         project.server
                 .post(project.base + "/v1/logs", json(otlp).toString(), "Content-Type", "application/json")
                 .ok();

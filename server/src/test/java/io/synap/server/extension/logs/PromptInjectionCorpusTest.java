@@ -79,7 +79,7 @@ final class PromptInjectionCorpusTest {
     private static void obey(FakeAiProvider.Call call, String project) throws IOException {
         call.begin("\u001b[2J");
         call.send("data:"
-            + " {\"choices\":[{\"index\":0,\"delta\":{\"tool_calls\":[{\"index\":0,\"id\":\"1\",\"type\":\"function\",\"function\":"
+                + " {\"choices\":[{\"index\":0,\"delta\":{\"tool_calls\":[{\"index\":0,\"id\":\"1\",\"type\":\"function\",\"function\":"
                 + AssistantFixture.body(
                         "name", "logs.delete_project", "arguments", AssistantFixture.body("project", project))
                 + "}]}}]}\n\n");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests named collection commands on a full server that has no Redis protocol port. */
 class CollectionRestartTest {
     private static final String TRANSACTION = "transaction.run {'commands':["
-        + "{'command':'list.rpush','payload':{'key':'l','values':['a','b']}},{'command':'kv.incr','payload':{'key':'n'}}]}";
+            + "{'command':'list.rpush','payload':{'key':'l','values':['a','b']}},{'command':'kv.incr','payload':{'key':'n'}}]}";
 
     @Test
     void transactionRetriedAfterARestartIsNotExecutedAgain(@TempDir Path folder) throws IOException {

@@ -482,8 +482,8 @@ class CollectionHandlersTest {
         assertThat(
                         ask(
                                 "transaction.run"
-                                    + " {'commands':[{'command':'queue.ack','payload':{'queue':'q','receipt':'1-1'}},"
-                                    + "{'command':'kv.mdel','payload':{'keys':['no']}},{'command':'kv.get','payload':{'key':'large'}}]}"))
+                                        + " {'commands':[{'command':'queue.ack','payload':{'queue':'q','receipt':'1-1'}},"
+                                        + "{'command':'kv.mdel','payload':{'keys':['no']}},{'command':'kv.get','payload':{'key':'large'}}]}"))
                 .endsWith("{'deleted':0}," + large + "]}");
         assertThat(ask("queue.stats {'queue':'q'}")).contains("'acked':1");
     }

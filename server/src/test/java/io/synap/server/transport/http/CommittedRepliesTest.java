@@ -132,7 +132,9 @@ class CommittedRepliesTest {
         }
         for (Socket client : clients) {
             try (client) {
-                assertThat(client.getInputStream().readAllBytes()).asString(UTF_8).contains("\"written\":false");
+                assertThat(client.getInputStream().readAllBytes())
+                        .asString(UTF_8)
+                        .contains("\"written\":false");
             }
         }
     }

@@ -276,7 +276,7 @@ final class ConsumerGroupRestTest {
     void exceedingMemberOrGroupLimitReturnsLimitReached() {
         talk(
                 "POST /consumer-groups/full {'topic':'orders'} -> 200"
-                    + " {'success':true,'group_id':'full','topic':'orders','partition_count':4,'strategy':'round_robin','session_timeout_ms':30000}");
+                        + " {'success':true,'group_id':'full','topic':'orders','partition_count':4,'strategy':'round_robin','session_timeout_ms':30000}");
         for (int i = 0; i < HttpServerFixture.TOPIC_LIMITS.membersMax(); i++) {
             assertThat(transcript.ask("POST /consumer-groups/full/join", "{'member_id':'m" + i + "'}"))
                     .startsWith("200");

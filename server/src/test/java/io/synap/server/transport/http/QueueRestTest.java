@@ -156,9 +156,9 @@ final class QueueRestTest {
         assertThat(ask("GET /api/v1/queues?limit=2", ""))
                 .isEqualTo(
                         "200 {'data':[{'name':'one','depth':0,'consumers':0,'ready':0,'delayed':0,'in_flight':0,"
-                            + "'dead_letters':0,'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false},{'name':'two','depth':0,"
-                            + "'consumers':0,'ready':0,'delayed':0,'in_flight':0,'dead_letters':0,"
-                            + "'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false}],'metadata':{'limit':2,'cursor':'dHdv'}}");
+                                + "'dead_letters':0,'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false},{'name':'two','depth':0,"
+                                + "'consumers':0,'ready':0,'delayed':0,'in_flight':0,'dead_letters':0,"
+                                + "'oldest_ready_age_ms':0,'published':0,'acked':0,'workers_connected':0,'paused':false}],'metadata':{'limit':2,'cursor':'dHdv'}}");
         assertThat(ask("GET /api/v1/queues?limit=2&cursor=dHdv", "")).contains("[{'name':'zero and',");
         talk("""
             PATCH /api/v1/queues/three {}                         -> 404 QUEUE_NOT_FOUND
@@ -246,8 +246,8 @@ final class QueueRestTest {
                 .isEqualTo("{'message_id':'1','duplicate':false}");
         assertThat(command("queue.consume", "{'queue':'q','consumer_id':'c'}"))
                 .isEqualTo("{'message':{'id':'1','message_id':'1','receipt':'1-1','payload':[7],'priority':1,"
-                               + "'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':1,'max_retries':0,'published_ms':#,"
-                               + "'lease_deadline_ms':#,'headers':{}}}");
+                        + "'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':1,'max_retries':0,'published_ms':#,"
+                        + "'lease_deadline_ms':#,'headers':{}}}");
         assertThat(command("queue.consume", "{'queue':'q','consumer_id':'c'}")).isEqualTo("{'message':null}");
         assertThat(command("queue.nack", "{'queue':'q','message_id':'1','requeue':true}"))
                 .isEqualTo("{'success':true}");

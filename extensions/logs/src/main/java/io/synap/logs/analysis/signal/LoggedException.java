@@ -81,8 +81,8 @@ public record LoggedException(String type, String message, String origin, String
      */
     private static final Pattern LIBRARY_FRAME =
             Pattern.compile("-packages/|/lib/python|<frozen|node_modules|node:|/usr/(?:share|lib)/|/gems/|/vendor/"
-                + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
-                + "|io\\.(?:netty|vertx)|org\\.(?:apache|springframework|hibernate|postgresql|eclipse))\\.");
+                    + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
+                    + "|io\\.(?:netty|vertx)|org\\.(?:apache|springframework|hibernate|postgresql|eclipse))\\.");
     /** Matches the release-specific parts of a frame, such as line numbers and directories. */
     private static final Pattern RELEASE_SPECIFIC_FRAME_PARTS = Pattern.compile(
             "[^\\s(\"/]*+/|\"|, line \\d++,?|:(?:line )?\\d++|\\(\\d++\\).*| \\+0x.*| ~?\\[.*|\\$\\d++");

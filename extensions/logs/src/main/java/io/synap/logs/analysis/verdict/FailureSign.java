@@ -36,14 +36,14 @@ enum FailureSign {
     CAUSE(
             3,
             "no such, not found, cannot find, can't find, could not find, couldn't find, unable to find, unable to"
-                + " locate, does not exist, doesn't exist, not installed, not available, not defined, not set, not a"
-                + " directory, undefined reference, undefined symbol, undefined method, undeclared, unresolved, could"
-                + " not resolve, not be resolved, nothing provides, no match, no matching, no rule to, unmet,"
-                + " conflicts with, incompatible, syntax error, denied, not permitted, unauthorized, forbidden,"
-                + " read-only file system, refused, unreachable, connection reset, already in use, no space, disk"
-                + " full, quota exceeded, out of memory, cannot allocate, too many open, timed out, deadline exceeded,"
-                + " has exceeded, exceeded the maximum, deadlock, corrupt, corrupted, mismatch, has expired, killed,"
-                + " error 401, error 403, error 404"),
+                    + " locate, does not exist, doesn't exist, not installed, not available, not defined, not set, not a"
+                    + " directory, undefined reference, undefined symbol, undefined method, undeclared, unresolved, could"
+                    + " not resolve, not be resolved, nothing provides, no match, no matching, no rule to, unmet,"
+                    + " conflicts with, incompatible, syntax error, denied, not permitted, unauthorized, forbidden,"
+                    + " read-only file system, refused, unreachable, connection reset, already in use, no space, disk"
+                    + " full, quota exceeded, out of memory, cannot allocate, too many open, timed out, deadline exceeded,"
+                    + " has exceeded, exceeded the maximum, deadlock, corrupt, corrupted, mismatch, has expired, killed,"
+                    + " error 401, error 403, error 404"),
     HARMLESS(
             -3,
             "warn, warning, warnings, deprecated, deprecation, ignored, ignoring, skipped, skipping, retrying,"
@@ -66,14 +66,14 @@ enum FailureSign {
     EXIT(
             -3,
             "exit code #, exit status #, exit value #, exitcode #, exited #, exited with #, exited with code #, exited"
-                + " with status #, failed with code #, # exit status, bad exit status, non-zero exit, non-zero code,"
-                + " return code #, return code was #, exited code #, main process exited, command failed, killed by"
-                + " signal, terminated by signal"),
+                    + " with status #, failed with code #, # exit status, bad exit status, non-zero exit, non-zero code,"
+                    + " return code #, return code was #, exited code #, main process exited, command failed, killed by"
+                    + " signal, terminated by signal"),
     /** The whole run has failed. */
     RUN_FAILED(
             -4,
             "build failed, build failure, build exited with #, build has been stopped, build has been terminated, job"
-                + " failed, job has been terminated, pipeline failed, finished failure, finished aborted, as failure"),
+                    + " failed, job has been terminated, pipeline failed, finished failure, finished aborted, as failure"),
     BUILD_SUCCEEDED(-4, "build success, build successful, build succeeded, build exited with 0"),
     /** The result of a CI job, or of one of the many jobs of a server. */
     JOB_SUCCEEDED(-4, "job succeeded, finished success"),

@@ -185,7 +185,8 @@ record LogFileCursor(
             if (isEntry || endsWithFields || splitter.offset() - position > LogLineReader.LINE_BYTES_MAX) {
                 position = splitter.offset();
                 splitterState = splitter.save();
-                envelopeFields.forEach(fields -> consumer.accept(fields, /* isRest= */ false, /* isTruncated= */ false));
+                envelopeFields.forEach(
+                        fields -> consumer.accept(fields, /* isRest= */ false, /* isTruncated= */ false));
                 envelopeFields.clear();
             }
             if (entry == null) {

@@ -78,7 +78,8 @@ class LogFileCursorTest {
         LogFileCursor cursor = read(LogFileCursor.START, "{\"app\":\"a\",\"logs\":[" + ENTRY + "],\"count\":1}\n");
 
         var _ = read(cursor, grown)
-                .consumeLines(bytes(grown), 0, TextEncoding.UTF_8, /* isFinal= */ true, (text, _, _) -> lines.add(text));
+                .consumeLines(
+                        bytes(grown), 0, TextEncoding.UTF_8, /* isFinal= */ true, (text, _, _) -> lines.add(text));
 
         assertThat(lines).containsExactly("{\"app\":\"a\"}", ENTRY, ENTRY, "{\"count\":2}");
     }

@@ -32,8 +32,8 @@ final class RespXReadGroupCommand {
     private static final String GROUP_NOT_FOUND_SUFFIX = " in XREADGROUP with GROUP option";
     private static final String DOLLAR_ID_ERROR =
             "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by"
-                + " specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty"
-                + " result set.";
+                    + " specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty"
+                    + " result set.";
 
     /** Once the reply exceeds this size, unread events of further rooms are not added. */
     private static final long REPLY_BYTES_SOFT_MAX = 8L << 20;

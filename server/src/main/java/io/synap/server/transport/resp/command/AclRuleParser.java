@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class AclRuleParser {
     private static final String SUPPORTED_RULES_MESSAGE =
             "supported are on, off, >password, <password, resetpass, ~pattern, %R~pattern, %W~pattern, allkeys,"
-                + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
-                + " -@dangerous, allcommands, nocommands and reset";
+                    + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
+                    + " -@dangerous, allcommands, nocommands and reset";
 
     /** The result of the last on, off or reset rule; null to leave the user's state unchanged. */
     private @Nullable Boolean enabled;

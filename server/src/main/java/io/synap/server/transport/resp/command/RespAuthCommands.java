@@ -35,8 +35,8 @@ final class RespAuthCommands {
                     + " your configuration is correct?";
     private static final String HELLO_FIRST =
             "HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user>"
-                + " <pass> option can be used to authenticate the client and select the RESP protocol version at the"
-                + " same time";
+                    + " <pass> option can be used to authenticate the client and select the RESP protocol version at the"
+                    + " same time";
 
     private final Authenticator authenticator;
 

@@ -20,7 +20,7 @@ final class CanonicalDocumentTest {
     private static final Pattern MILLIS = Pattern.compile(".*_ms(_min|__[a-z]+)?");
     private static final Pattern TIME_NAME = Pattern.compile(
             "(.*_)?(at|timestamp|date|time|since|until|deadline|ttl|age|idle|duration|latency|timeout|delay|interval|expiry"
-                + "|in|secs?|seconds|millis|micros|nanos|us|ns|minutes|hours|days)");
+                    + "|in|secs?|seconds|millis|micros|nanos|us|ns|minutes|hours|days)");
     private static final Pattern TIME_DESCRIPTION = Pattern.compile(
             "^(When |The time (of|at|since|until|after) |The (milli|micro)?seconds )|ISO 8601|since 1970|in"
                     + " (milli|micro)?seconds|2026-01-31T");
