@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests writes that wait for replica acknowledgements. One replica can be paused, and the other can be partitioned. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@Tag("ci")
+@Tag("nightly")
 class ReplicaAckedWritesTest {
     @TempDir
     static Path folder;

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * within the session nothing is done twice.
  */
 @Timeout(300)
-@Tag("ci")
+@Tag("nightly")
 final class RestartUnderLoadTest {
     private static final System.Logger LOG = System.getLogger(RestartUnderLoadTest.class.getName());
     private static final int KILLS = 3;

@@ -193,7 +193,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void afterFailoverEvictedLogsStayDeletedAndProjectSizeLimitIsStillEnforced(@TempDir Path data) throws IOException {
         List<LogServerFixture> members = new ArrayList<>(
                 LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb", "logs.history_memory_bytes=0"));

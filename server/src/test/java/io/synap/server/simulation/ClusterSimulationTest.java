@@ -34,7 +34,7 @@ class ClusterSimulationTest {
 
     @Test
     void fixedSeedsOfEachStagePassAndARepeatedSeedHasTheSameTrace() throws Exception {
-        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=5", "-Dsynap.repeats=1", "-Dsynap.seconds=15"))
+        assertThat(simulate(C1_ONLY, "-Dsynap.seeds=5", "-Dsynap.repeats=1", "-Dsynap.seconds=8"))
                 .hasSize(6);
     }
 

@@ -13,13 +13,13 @@ final class ClientsIT {
     }
 
     @Test
-    void packagedJavaTypeScriptAndPythonClientsPassTheScenariosOfValuesAndFailovers() throws Exception {
+    void packagedJavaTypeScriptAndPythonClientsPassTheScenariosOfValues() throws Exception {
         CheckoutProcessRunner.require("python3");
         CheckoutProcessRunner.withNode("clients/typescript");
 
         // The nightly part packages runs all scenarios, also with the second API of the Java and Python clients.
         assertThat(CheckoutProcessRunner.in("clients/conformance")
-                        .run("./run", "--from=packages", "-kvalues", "-kfailover", "java", "typescript", "python"))
+                        .run("./run", "--from=packages", "-kvalues", "java", "typescript", "python"))
                 .containsPattern("[1-9]\\d* passed, 0 failed");
     }
 

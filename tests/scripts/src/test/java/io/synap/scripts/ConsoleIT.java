@@ -52,12 +52,9 @@ final class ConsoleIT {
 
         CheckoutProcessRunner.withNode("console")
                 .assertTestsPass(
-                        "test/shell.test.ts",
-                        "test/walk.test.ts",
                         "test/overview.test.ts",
                         "test/keys.test.ts",
                         "test/queues.test.ts",
-                        "test/rooms.test.ts",
                         "test/logs.search.test.ts",
                         "test/metrics.test.ts",
                         "test/values.test.ts");

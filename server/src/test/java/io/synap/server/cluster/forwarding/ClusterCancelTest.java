@@ -148,6 +148,7 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{near}race", "{far}race"})
+    @Tag("nightly")
     void popRacingWithCancelReturnsItemOrLeavesItInList(String key) throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         for (int id = 1; id <= 100; id++) {

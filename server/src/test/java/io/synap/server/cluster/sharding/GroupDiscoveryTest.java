@@ -128,6 +128,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
+    @Tag("nightly")
     void threeNodesFormANewShardGroupAndAFourthNodeJoinsIt() {
         TestServer first = bootstrap("n1");
 

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -468,6 +469,7 @@ final class AccountServerTest {
     /** Verifying one password takes tens of milliseconds. */
     @Test
     @FullCost
+    @Tag("nightly")
     void thousandConcurrentLoginsDoNotBlockHealthChecks() throws Exception {
         String address = "http://" + server.httpAddress();
         TestRequest login = TestRequest.to(address + "/auth/me")

@@ -48,6 +48,7 @@ class HistoryMergingTest {
 
     /** Without merges, the outlines fill this memory after about 110 events in each room. */
     @Test
+    @Tag("nightly")
     void manyRoomsHoldFarMoreEventsThanTheirSmallFilesWouldAllow() throws IOException {
         String[] settings = {
             "memory.max=16mb", "memory.messages_percent_max=" + ROOMS / 20, "persistence.history.room_memory_bytes=1mb"

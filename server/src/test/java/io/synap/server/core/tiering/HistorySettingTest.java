@@ -79,6 +79,7 @@ class HistorySettingTest {
     }
 
     @Test
+    @Tag("nightly")
     void serverSettingLetsManySmallRoomsExceedTheMemory() throws IOException {
         int rooms = 400;
         try (HistoryServer server =

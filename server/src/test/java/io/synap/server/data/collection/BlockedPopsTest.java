@@ -216,7 +216,7 @@ class BlockedPopsTest {
 
     /** The server runs in its own process, because each side needs a file descriptor per connection. */
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void tenThousandClientsBlockedOnOneListEachPopADifferentElement(@TempDir Path data) throws IOException {
         int count = 10_000;
         List<Socket> waiting = new ArrayList<>();

@@ -337,6 +337,7 @@ final class FolderImportTest extends FolderImportFixture {
     }
 
     @Test
+    @Tag("nightly")
     void fullMemoryEndsTheImportAndARepeatCompletesIt() throws IOException {
         startServer("old");
         ours.call("EVAL", "for i = 1, 3000 do redis.call('SET', 'k' .. i, string.rep('x', 8000)) end", "0");

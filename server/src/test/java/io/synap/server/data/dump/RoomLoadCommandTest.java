@@ -125,6 +125,7 @@ final class RoomLoadCommandTest extends FolderImportFixture {
     }
 
     @Test
+    @Tag("nightly")
     void damagedPayloadsAreRefusedOrGiveRoomsThatRecover() throws IOException {
         List<List<String>> loads = new ArrayList<>();
         damaged(events).forEach(variant -> loads.add(List.of(variant, group)));

@@ -12,6 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class HistoryTransactionsTest extends SealedRoomFixture {
     }
 
     @Test
+    @Tag("nightly")
     void loadLimitRollsBackTheTransaction(@TempDir Path folder) throws IOException {
         int events = 1100;
         try (var own = new UncachedHistoryServer(
@@ -108,6 +110,7 @@ class HistoryTransactionsTest extends SealedRoomFixture {
 
     /** Each retry repeats the earlier reads of the command, so the events are small. */
     @Test
+    @Tag("nightly")
     void scriptWaitsForTheDiskOnceOneCommandHasUsedUpItsRetries() throws Exception {
         int reads = 360; // Far more than a request has attempts, because read-ahead can satisfy some reads.
         int eventsPerRead = 70; // More than one block of a history file, so that each read misses.

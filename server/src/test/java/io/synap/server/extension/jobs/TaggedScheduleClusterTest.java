@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Schedules whose type has its queue in another shard group than the schedule. */
-@Tag("ci")
+@Tag("nightly")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TaggedScheduleClusterTest {
     private static final String NO_LOGS = "logs.enabled=false";

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -290,6 +291,7 @@ class AnalysisApiTest {
 
     /** Without a worker, the analyses of a file wait. */
     @Test
+    @Tag("nightly")
     void queuedAnalysesResumeAfterRestartUnlessTheyWereCancelled(@TempDir Path data) throws Exception {
         String[] settings = {
             "persistence.enabled=true", "persistence.dir=" + data, "logs.analyses_max=101", "logs.worker_threads=0"

@@ -47,6 +47,7 @@ class AnalysisContextTest {
     }
 
     @Test
+    @Tag("nightly")
     void pagingThroughFullDetailLlmContextListsNoLogPatternTwice() {
         List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.many(), "full", cursor));
         System.out.printf(

@@ -77,7 +77,7 @@ class LogHistoryTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void uploadedLogFileLargerThanTheMemoryBudgetSurvivesARestartAndCanBeDeleted() {
         String[] budget = {"logs.stored_bytes_max=8mb"};
         String file;

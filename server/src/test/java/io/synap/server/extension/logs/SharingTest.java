@@ -314,7 +314,7 @@ class SharingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void atShareLinkLimitNewLinkIsRejectedUnlessAnInactiveLinkCanBeEvicted() {
         ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link first = own.create("");

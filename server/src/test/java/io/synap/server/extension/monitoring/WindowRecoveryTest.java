@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests metric windows across a crash and a leader change. */
 @Timeout(300)
-@Tag("ci")
+@Tag("nightly")
 class WindowRecoveryTest {
     private static final String BATCH =
             "{\"method\":\"GET\",\"path\":\"/a\",\"status\":200,\"duration_ms\":1}\n".repeat(100);
@@ -76,7 +76,6 @@ class WindowRecoveryTest {
     }
 
     @Test
-    @Tag("nightly")
     void trafficMetricsCountEachRequestExactlyOnceAcrossLeaderChanges() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {

@@ -133,7 +133,7 @@ class FeatureLevelTest {
     /** Without a record, the members are in the state of a new cluster before its first election. */
     @ParameterizedTest
     @ValueSource(ints = {NO_LEVEL, 3})
-    @Tag("ci")
+    @Tag("nightly")
     void leaderLogsTheLevelAndServesAllCommandsWhileAVoterIsAbsent(int oldLevel) throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             setRecord(cluster.node(cluster.leader()), oldLevel);

@@ -103,6 +103,7 @@ class ClusterLeaderTest {
                         }
                         var _ = reader.call("GET", "a");
                     })
+                    .as(members::logs)
                     .isInstanceOf(IOException.class)
                     .isNotInstanceOf(SocketTimeoutException.class);
         } finally {

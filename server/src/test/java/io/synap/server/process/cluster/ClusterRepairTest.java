@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests members that rejoin with a corrupt or foreign data directory, at another address, or after a long downtime. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
-@Tag("ci")
+@Tag("nightly")
 class ClusterRepairTest {
     private static final int AWAY = 0;
 
@@ -57,7 +57,6 @@ class ClusterRepairTest {
 
     @ParameterizedTest
     @CsvSource({"log_, 20", "MANIFEST, 30"})
-    @Tag("nightly")
     void corruptRaftLogOrManifestIsRepairedFromPeers(String file, int at) throws IOException {
         assertRepaired(file, at);
     }
@@ -73,7 +72,6 @@ class ClusterRepairTest {
 
     /** It looks like a torn write, but the Raft log is replayed only after the applied index. */
     @Test
-    @Tag("nightly")
     void memberWithWalTruncatedBelowItsAppliedIndexResyncsFromPeers() throws IOException {
         try (RandomAccessFile log = new RandomAccessFile(members.file(AWAY, "log-", 3_000), "rw")) {
             log.setLength(3_000);
@@ -86,7 +84,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void memberRepeatsItsInitialFullSyncIfTheReceivedCopyIsCorrupt() throws IOException {
         members.wipe(AWAY);
         Files.createFile(
@@ -99,7 +96,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void memberWithACorruptWalRefusesToStartAndKeepsItsFilesIfAllPeersAreDown() throws IOException {
         members.get(AWAY + 1).kill();
         members.get(AWAY + 2).kill();
@@ -111,7 +107,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void killedLeaderRestartedAtOnceWithACorruptManifestRejoinsAsAVoter() throws IOException {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
@@ -126,7 +121,6 @@ class ClusterRepairTest {
 
     /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
     @Test
-    @Tag("nightly")
     void killedLeaderThatRestartsWithACorruptWalRecoversAllAcknowledgedWrites() throws IOException {
         members.start(AWAY);
         int leader = members.write("b", "1");
@@ -141,7 +135,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void memberRejoinsAfterAddressChange() throws IOException {
         members.move(AWAY);
 
@@ -151,7 +144,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void memberWithDataFromAnotherClusterExitsWhileTheOthersKeepServing() throws Exception {
         members.close();
         Path earlier = Files.move(members.data(AWAY), folder.resolve("earlier"));
@@ -171,7 +163,6 @@ class ClusterRepairTest {
     }
 
     @Test
-    @Tag("nightly")
     void memberBehindPurgedRaftLogResyncsUnderWriteLoad() throws IOException {
         members.purgeRaftLog();
 

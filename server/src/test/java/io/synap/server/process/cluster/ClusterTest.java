@@ -124,7 +124,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void configShowCommandOnAFollowerReturnsTheFollowersOwnSettings() {
         int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         CommandLineDriver synap = new CommandLineDriver(members.get(other).httpPort());
@@ -133,7 +133,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void followerServesMcpToolCalls() {
         int port = members.get((members.write("a", "1") + 1) % ClusterProcesses.COUNT)
                 .httpPort();
@@ -206,7 +206,7 @@ class ClusterTest {
     }
 
     @ParameterizedTest
-    @Tag("ci")
+    @Tag("nightly")
     @ValueSource(booleans = {true, false})
     void abortedUploadStoresNothing(boolean reset) throws IOException {
         int leader = members.write("a", "old");
@@ -226,7 +226,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void followerDoesNotMarkAChunkedResponseAsCompleteIfTheLeaderDiesWhileSendingIt() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/logs/stream HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -271,7 +271,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void scanCursorIsValidOnEveryMember() throws Exception {
         Set<String> left = new HashSet<>();
         for (int i = 0; i < 500; i++) {
@@ -331,7 +331,7 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     void clusterAwareClientsAreRedirectedToTheLeader() throws Exception {
         int leader = members.write("a", "1");
         String address = "127.0.0.1:" + members.get(leader).respPort();

@@ -40,6 +40,7 @@ class CrashTest {
     @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "os"})
+    @Tag("nightly")
     void everyAcknowledgedWriteSurvivesKillsBeforeItsFsync(String fsync) throws Exception {
         killRepeatedly(fsync);
     }

@@ -53,6 +53,7 @@ final class LauncherTest {
     }
 
     @Test
+    @Tag("nightly")
     void nonAsciiArgumentsArePreservedWithoutALocale() throws Exception {
         Files.writeString(folder.resolve("Töne.yml"), "http.pört: 1");
         assertThat(run(Map.of("LC_ALL", "C"), "server", "--config", "Töne.yml"))
@@ -87,6 +88,7 @@ final class LauncherTest {
     }
 
     @Test
+    @Tag("nightly")
     void launcherWorksWithCdpathSetButFailsWithAHintIfCopiedOutOfItsInstallation() throws Exception {
         Path relative = folder.relativize(installed.resolve("synap"));
         Path copy = Files.copy(installed.resolve("synap"), folder.resolve("copy"));
@@ -98,6 +100,7 @@ final class LauncherTest {
     }
 
     @Test
+    @Tag("nightly")
     void backupCommandTakesTheServerAddressFromAnEnvironmentVariable() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"))) {
             Path backup = folder.resolve("backup");
@@ -309,6 +312,7 @@ final class LauncherTest {
     }
 
     @Test
+    @Tag("nightly")
     void garbageCollectorInJavaToolOptionsOverridesTheDefault() throws Exception {
         assertThat(run(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC"), "--version"))
                 .endsWith("[0]");
