@@ -28,6 +28,7 @@ import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningControlMessage;
 import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -385,6 +386,28 @@ class ProjectLogConsumerTest {
 
         assertThat(bodies()).hasSize(1);
         assertThat(countedByPatterns()).isEqualTo(hasExpiredRecords ? 2 : 1);
+    }
+
+    @Test
+    void purgeFreesMemoryAlthoughItCannotCommit() {
+        send("file", List.of("cache is full"));
+        finish(consumer(MEMORY));
+        Runnable refusedCommit = () -> {
+            throw SynapClientException.ofServer(ErrorCode.OUT_OF_MEMORY.name(), "refused by the test");
+        };
+        PatternReminer reminer = new PatternReminer(
+                rooms.records(),
+                new LogPatternRegistry(MEMORY),
+                rooms.checkpoint(),
+                () -> {},
+                refusedCommit,
+                _ -> {},
+                (_, _) -> {});
+
+        assertThatThrownBy(() -> reminer.purge("file", null, Long.MAX_VALUE + "-0"))
+                .hasMessageContaining("refused by the test");
+
+        assertThat(bodies()).isEmpty();
     }
 
     private boolean finishesOn(LogProjectRooms faulty) {

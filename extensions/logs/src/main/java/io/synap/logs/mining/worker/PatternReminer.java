@@ -1,5 +1,6 @@
 package io.synap.logs.mining.worker;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
@@ -167,7 +168,7 @@ final class PatternReminer {
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
                 .gather(Gatherers.windowFixed(PAGE_EVENTS))
                 .iterator();
-        boolean isKnown = progress != null || pages.hasNext();
+        boolean isKnown = progress != null || purgeOffset != 0 || pages.hasNext();
         long subtracted = 0;
         while (pages.hasNext()) {
             List<RoomEvent<byte[]>> page = pages.next();
@@ -181,11 +182,10 @@ final class PatternReminer {
                     purgeOffset = event.offset() + 1;
                 }
             }
-            // The commit comes first, because a record that is gone after a crash can no longer be subtracted.
             if (purgeOffset != offsetBefore) {
-                commit.run();
+                commitBeforeRemoving(page);
             }
-            records.removeAllPresent(page.stream().map(RoomEvent::offset));
+            remove(page);
         }
         boolean hasExpired = progress == null || subtracted < progress.entries();
         long lastMillis = progress == null ? Long.MAX_VALUE : progress.lastMillis();
@@ -202,6 +202,25 @@ final class PatternReminer {
                 || isKnown) {
             start(beforeId, /* resetsCounts= */ false, source);
         }
+    }
+
+    /**
+     * A record that is gone after a crash can no longer be subtracted. If there is no space for the commit, the records are
+     * removed nevertheless, to free some. They then stay counted, as if they had expired.
+     */
+    private void commitBeforeRemoving(List<RoomEvent<byte[]>> page) {
+        try {
+            commit.run();
+        } catch (SynapClientException e) {
+            if (e.is(ErrorCode.OUT_OF_MEMORY) || e.is(ErrorCode.DISK_FULL)) {
+                remove(page);
+            }
+            throw e;
+        }
+    }
+
+    private void remove(List<RoomEvent<byte[]>> page) {
+        records.removeAllPresent(page.stream().map(RoomEvent::offset));
     }
 
     /** Forgets the progress of a purge. The next checkpoint must be past its request. */
