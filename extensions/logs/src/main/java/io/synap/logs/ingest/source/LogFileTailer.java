@@ -481,7 +481,10 @@ final class LogFileTailer implements LogSourceReader {
             if (!before.matchesTail(chunk, chunkOffset)) {
                 return true;
             }
-            boolean isLastChunk = isFinal && chunkOffset + chunk.limit() >= size;
+            // The writer of a displaced export can still overwrite the text after its last entry.
+            boolean isLastChunk = isFinal
+                    && chunkOffset + chunk.limit() >= size
+                    && (before.export() == null || !isInPlace(tailed.filePosition()));
             tailed.cursor = before.consumeLines(chunk, chunkOffset, encoding, isLastChunk, (text, isRest, isCut) -> {
                 lines.add(lineOf(tailed, text).asRestIf(isRest));
                 lines.count(IngestProblem.CUT, isCut ? 1 : 0);

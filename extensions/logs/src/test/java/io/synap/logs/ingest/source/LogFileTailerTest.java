@@ -412,6 +412,29 @@ class LogFileTailerTest {
     }
 
     @Test
+    void displacedEnvelopeThatGrowsIsNotReadAgain() throws IOException {
+        name = "*.log";
+        append("old.log", "{\"logs\":[{\"msg\":\"one\"}],\"count\":1}");
+        follow();
+        for (int file = 0; file < LogFileFinder.FILES_MAX; file++) {
+            append(file + ".log", "other\n");
+        }
+        for (int poll = 0; poll < 4; poll++) {
+            follow();
+            nowMillis += LogFileTailer.LINGER_MILLIS;
+        }
+        assertThat(network.openFiles).isEqualTo(LogFileFinder.FILES_MAX);
+
+        stop();
+        Files.writeString(folder.resolve("old.log"), "{\"logs\":[{\"msg\":\"one\"},{\"msg\":\"two\"}],\"count\":2}");
+        follow();
+
+        assertThat(project.texts)
+                .filteredOn(text -> !text.equals("other"))
+                .containsExactly("{\"msg\":\"one\"}", "{\"msg\":\"two\"}");
+    }
+
+    @Test
     void everyDisplacedFileThatStillExistsIsRemembered() throws IOException {
         name = "*.log";
         append("old.log", "one\n");
