@@ -204,7 +204,7 @@ final class OffsetCommitter {
                         SynapClientException.ofServer(ErrorCode.STALE_GENERATION.name(), "the group is rebalancing"));
             }
             known = committed.get(partition);
-            if (known != null && known >= nextOffset) {
+            if ((known != null && known >= nextOffset) || pendingOffsets.getOrDefault(partition, 0L) >= nextOffset) {
                 return CompletableFuture.failedStage(
                         SynapClientException.ofServer(ErrorCode.STALE_GENERATION.name(), "the event is committed"));
             }
