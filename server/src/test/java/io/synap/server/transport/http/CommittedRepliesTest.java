@@ -149,9 +149,15 @@ class CommittedRepliesTest {
         }
     }
 
+    /** The serial collector removes all dead space only in every fourth full collection. */
     private static long usedHeapBytes() {
-        System.gc();
-        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        long leastBytes = Long.MAX_VALUE;
+        for (int collection = 0; collection < 4; collection++) {
+            System.gc();
+            Runtime runtime = Runtime.getRuntime();
+            leastBytes = Math.min(leastBytes, runtime.totalMemory() - runtime.freeMemory());
+        }
+        return leastBytes;
     }
 
     @Test
