@@ -40,7 +40,6 @@ class CrashTest {
     @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "os"})
-    @Tag("nightly")
     void everyAcknowledgedWriteSurvivesKillsBeforeItsFsync(String fsync) throws Exception {
         killRepeatedly(fsync);
     }
