@@ -105,6 +105,9 @@ class ClusterBadDiskTest {
         long term = term();
         var sessions = cluster.tracker(leader).sessionClient();
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), SlowRaftDisk.HUNG_MILLIS)) {
+            // Without an uncommitted write, the transfer would not need the leader's disk.
+            var _ = cluster.request(leader, "PUT", "/kv/uncommitted", "1");
+            Eventually.until(() -> cluster.member(leader).engine().keyCount() == 2);
             var drain = cluster.request(followers.getFirst(), "POST", "/cluster/drain", "{'node':'" + leader + "'}");
 
             assertThat(drain.join().body()).contains("\"changed\":true");
