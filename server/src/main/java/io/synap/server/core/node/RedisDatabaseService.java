@@ -134,10 +134,8 @@ public final class RedisDatabaseService {
             boolean hasRooms = node.internalRooms().userRoomCount(first)
                             + node.internalRooms().userRoomCount(second)
                     > 0;
-            for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
-                if (hasRooms && !permissions.allowsAllClientRooms(needed)) {
-                    throw EffectivePermissions.missingGrantError(PermissionDomain.STREAM, needed, "");
-                }
+            if (hasRooms) {
+                permissions.requireControlOfAllClientRooms();
             }
             if (first != second) {
                 swapInShards(first, second, shardsOf(shards));

@@ -473,6 +473,15 @@ public final class EffectivePermissions {
                         && pattern.matches(parent));
     }
 
+    /** @throws SynapException NO_PERMISSION unless the client may read and configure every room, except those of the server */
+    public void requireControlOfAllClientRooms() {
+        for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
+            if (!allowsAllClientRooms(needed)) {
+                throw missingGrantError(PermissionDomain.STREAM, needed, "");
+            }
+        }
+    }
+
     /** @throws SynapException NO_PERMISSION if the permission does not hold for every name */
     public void requireAll(PermissionDomain domain, Permission permission) {
         if (!allowsAll(domain, permission)) {

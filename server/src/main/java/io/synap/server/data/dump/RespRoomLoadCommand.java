@@ -21,7 +21,6 @@ import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.stream.SharedGroupService;
@@ -34,7 +33,6 @@ import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.codec.RespPrefixedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -309,21 +307,11 @@ public final class RespRoomLoadCommand {
             throw targetExists();
         }
         if (room != null && internalRooms.contains(room.database(), room.name()) && !isUnusedPartition(room)) {
-            requireAllConsumerGroups(call.accessFilter().permissions());
+            // The client resets the offsets of the topic's consumer groups, because they can be in other shard groups.
+            // A group that is hidden from it would skip events.
+            call.accessFilter().permissions().requireControlOfAllClientRooms();
         }
         return room;
-    }
-
-    /**
-     * The client must reset the offsets of a replaced partition, because its topic's consumer groups can be in other shard
-     * groups. A group that is hidden from the client would skip events.
-     */
-    private static void requireAllConsumerGroups(EffectivePermissions permissions) {
-        for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
-            if (!permissions.allowsAllClientRooms(needed)) {
-                throw EffectivePermissions.missingGrantError(PermissionDomain.STREAM, needed, "");
-            }
-        }
     }
 
     private boolean isKept(StreamRoom room, Mode mode) {

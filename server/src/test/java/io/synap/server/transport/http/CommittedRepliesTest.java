@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.TestSeed;
@@ -140,13 +139,7 @@ class CommittedRepliesTest {
     }
 
     private long operationsOn(String key) {
-        Shard shard = server.node().engine().shard(HashSlots.shardOf(key.getBytes(UTF_8)));
-        shard.lock();
-        try {
-            return shard.sequence();
-        } finally {
-            shard.unlock();
-        }
+        return server.node().engine().sequence(HashSlots.shardOf(key.getBytes(UTF_8)));
     }
 
     /** The serial collector removes all dead space only in every fourth full collection. */
