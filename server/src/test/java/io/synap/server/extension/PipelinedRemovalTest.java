@@ -10,6 +10,7 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,19 +62,25 @@ final class PipelinedRemovalTest {
     }
 
     @Test
-    void replacementFreesItsOwnSpaceWhenMemoryIsFull(@TempDir Path folder) throws IOException {
+    void replacementKeepsTheEventWhileMemoryIsFull(@TempDir Path folder) throws IOException {
         try (TestServer server = TestServer.start("persistence.dir=" + folder, "memory.max=16mb");
                 SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
             RoomHandle room = new RoomHandle(client, "r");
             room.getOrCreate(RoomSettings.unchanged());
-            room.publish(NewEvent.of(new byte[1_000_000]));
+            room.publish(NewEvent.of(new byte[1]));
             int keys = 0;
             while ("OK".equals(server.redis("SET", "k" + keys, "x".repeat(20_000)))) {
                 assertThat(++keys).isLessThan(1000);
             }
+            List<RoomEvent<byte[]>> events = room.scan().toList();
 
-            room.replaceAllPresent(room.scan().toList(), _ -> NewEvent.of(new byte[100_000]));
+            assertThatExceptionOfType(SynapClientException.class)
+                    .isThrownBy(() -> room.replaceAllPresent(events, _ -> NewEvent.of(new byte[100_000])))
+                    .matches(refusal -> refusal.is(ErrorCode.OUT_OF_MEMORY));
+            assertThat(room.scan()).singleElement().matches(event -> event.value().length == 1);
 
+            assertThat(server.redis("CONFIG", "SET", "maxmemory", "32mb")).isEqualTo("OK");
+            room.replaceAllPresent(events, _ -> NewEvent.of(new byte[100_000]));
             assertThat(room.scan()).singleElement().matches(event -> event.value().length == 100_000);
         }
     }

@@ -2,7 +2,6 @@ package io.synap.extension.storage;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
@@ -185,8 +183,8 @@ public sealed class RoomHandle permits CompactedTable {
     }
 
     /**
-     * Removes the events that still exist, each in one transaction with the append of its replacement. If there is no space
-     * for both, an event is removed first, and is lost if the append then fails.
+     * Removes the events that still exist, each in one transaction with the append of its replacement. If there is no
+     * space for both, the event stays and the call fails.
      */
     public void replaceAllPresent(
             List<RoomEvent<byte[]>> events, Function<RoomEvent<byte[]>, NewEvent<byte[]>> replacement) {
@@ -198,15 +196,7 @@ public sealed class RoomHandle permits CompactedTable {
         // The removal comes first, so that a full room does not drop its oldest event.
         var unusedRemoval = transaction.rooms(Codec.bytes()).remove(name, offset);
         var unusedAppend = transaction.rooms(Codec.bytes()).publish(name, replacement);
-        return transaction.commit().exceptionallyCompose(failure -> {
-            if (Caller.cause(failure) instanceof SynapClientException refusal
-                    && (refusal.is(ErrorCode.OUT_OF_MEMORY) || refusal.is(ErrorCode.DISK_FULL))) {
-                return removeAsync(offset)
-                        .thenCompose(_ -> rooms.async().publish(name, replacement))
-                        .thenAccept(_ -> {});
-            }
-            return CompletableFuture.failedStage(failure);
-        });
+        return transaction.commit();
     }
 
     private static <T> long pipelineRemovals(Stream<T> items, Function<T, CompletionStage<Void>> remove) {
