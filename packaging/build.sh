@@ -86,6 +86,8 @@ run_maven() {
     maven -pl "$1" -am -Dmaven.test.skip -Dmaven.source.skip -Dmaven.javadoc.skip package 2>&1 | show_progress ||
         fail "the build failed; its errors are above."
     is_built || fail "Maven succeeded, but $server_jar is missing."
+    # The launcher takes this jar's time for that of the build, but Maven keeps the jar if only other modules have changed.
+    [[ $1 != server* || -z $(newer_source) ]] || touch "$server_jar"
 }
 
 maven() (

@@ -51,6 +51,25 @@ final class PackagingScriptsTest {
         assertThat(printed.lines()).containsExactly("held", "free");
     }
 
+    @Test
+    void changeOutsideTheServerModuleIsReportedOnlyUntilTheNextBuild() throws Exception {
+        String printed = run("build.sh", """
+            mkdir -p bin server/target/lib engine/src/main jdk/bin
+            cp -r "${0%/*}" "${0%/*}/../synap" .
+            printf '#!/bin/sh\\n' | tee bin/mvn >jdk/bin/java
+            chmod +x bin/mvn jdk/bin/java
+            cp "$JAVA_HOME/release" jdk
+            export PATH=$PWD/bin:$PATH JAVA_HOME=$PWD/jdk
+            touch -t 202001010000 server/target/synap-server.jar
+            touch -t 202001020000 engine/src/main/changed
+            ./synap version
+            ./synap build
+            ./synap version
+            """);
+
+        assertThat(printed).containsOnlyOnce("sources changed").containsSubsequence("sources changed", "building");
+    }
+
     private String run(String script, String commands) throws IOException, InterruptedException {
         Path file = CheckoutProcessRunner.CHECKOUT.resolve("packaging").resolve(script);
         return new CheckoutProcessRunner(folder)
