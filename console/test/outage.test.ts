@@ -84,10 +84,8 @@ test('the recipe leads from the archive to a shared report', { timeout: 900_000 
     await see('traffic', row(page, 'POST /orders/:id'), /orders250 %/);
     await link(main, 'GET /invoices').click();
     await link(main, 'Requests').click();
-    await button(
-      page.getByRole('row').filter({ has: page.getByRole('cell', { name: '500', exact: true }) }),
-      'Show',
-    ).click();
+    const failedRequest = page.getByRole('row').filter({ has: page.getByRole('cell', { name: '500', exact: true }) });
+    await link(failedRequest, 'GET /invoices').click();
     await see('request', main, 'Correlation id');
     await main.locator('a[href^="#/trace"]').click();
     await find('trace-of-the-request', /GET \/invoices[^]*cannot answer: ENOENT/);
